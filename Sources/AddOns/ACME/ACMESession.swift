@@ -6,8 +6,8 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// The requests that obtain one certificate (RFC 8555 section 7). The nodes respond to HTTP-01
-/// challenges without further setup, because they know the account's thumbprint.
+/// A session with an ACME server that obtains one certificate (RFC 8555 section 7). The nodes
+/// respond to HTTP-01 challenges without further setup, because they know the account's thumbprint.
 struct ACMESession {
   private let http: ExternalHTTPClient
   private let key: ACMEKey
@@ -18,7 +18,7 @@ struct ACMESession {
 
   struct Failure: Error, CustomStringConvertible {
     let description: String
-    /// Whether the CA has tried to validate a host, and failed.
+    /// Whether the failure is the CA's failed validation of a host.
     var isValidation = false
     /// Whether the CA would reject the same request again.
     var isPermanent = false
@@ -141,7 +141,8 @@ struct ACMESession {
         badNonces += 1
         continue
       }
-      // A 429 without a delay is a limit that lasts for hours or days.
+      // A 429 without `Retry-After` indicates a rate limit that lasts for hours or days, so it is
+      // not retried here.
       guard !failure.isPermanent, failure.retryAfter != nil || response.status.rawValue != 429,
         let delay = retry.nextDelay(atLeast: failure.retryAfter)
       else { throw failure }

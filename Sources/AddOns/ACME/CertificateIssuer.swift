@@ -45,7 +45,8 @@ public struct CertificateIssuer: Sendable {
       }
     }
     Task(executorPreference: client.loop) {
-      // The nodes need the thumbprint before the first order. If this fails, that order retries it.
+      // The nodes need the account key's thumbprint before the first order. If loading the key
+      // fails here, the first order tries again.
       do { _ = try await accountKey() } catch {
         logger.warn("cannot load the account key", ["error": "\(error)"])
       }
@@ -61,7 +62,7 @@ public struct CertificateIssuer: Sendable {
     return leaf.notBefore...leaf.notAfter
   }
 
-  /// Returns the state after the attempt.
+  /// Attempts to obtain the order's certificate, and returns the updated state.
   private func placeOrder(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
     var state = state
     if state.requiresSelfCheck(at: Machine.wallTime()), let reason = await selfCheckFailureReason(order.hosts) {
@@ -93,7 +94,8 @@ public struct CertificateIssuer: Sendable {
     return state
   }
 
-  /// Requests a challenge as the CA would, and returns the reason if that fails.
+  /// Fetches an HTTP-01 challenge URL from each host, as the CA would. Returns the reason for the
+  /// first failure, or nil.
   private func selfCheckFailureReason(_ hosts: [String]) async -> String? {
     let token = Hex.encode(SecureRandom.bytes(16))
     for host in hosts {
@@ -111,7 +113,8 @@ public struct CertificateIssuer: Sendable {
 
   private func issueCertificate(_ order: CertificateOrder, _ state: inout OrderState) async throws {
     let key = try state.pending.map { try PrivateKey(pem: Bytes($0.key)) } ?? PrivateKey.generate()
-    // A certificate that cannot be stored would still count against the CA's weekly limit.
+    // Check with a dry run that the Secret can be written, because a certificate counts against the
+    // CA's weekly limit even if it cannot be stored.
     try await client.perform(order.secretWrite(chain: Bytes(), key: key.pem()).dryRun)
     var session = try await ACMESession(server: server, email: email, key: accountKey(), http: http)
     let url = try await session.findOrder(at: state.pending?.url, for: order.hosts)

@@ -5,10 +5,11 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// Decides when certificates are ordered. Its keys are the Secrets that Ingresses and Gateways
-/// name.
+/// The controller that decides when to order certificates. Its work keys are the TLS Secrets that
+/// Ingresses and Gateways reference.
 public struct CertificateController: Controller {
-  /// Returns the validity of a PEM certificate, or nil unless it has all of the hosts.
+  /// A function that returns the validity period of a PEM certificate, or nil if the certificate
+  /// does not cover all of the hosts.
   public typealias Inspect = (_ chain: Bytes, _ hosts: [String]) -> ClosedRange<WallTime>?
 
   public let collections = [
@@ -41,7 +42,7 @@ public struct CertificateController: Controller {
     states[order.secret] = state
   }
 
-  /// The orders that have failed repeatedly.
+  /// A problem for each order that has failed repeatedly.
   public var problems: [OperationalProblem] {
     states.compactMap { key, state in
       guard state.attempts >= 2, let failure = state.failure else { return nil }

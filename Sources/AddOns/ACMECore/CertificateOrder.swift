@@ -35,7 +35,8 @@ public struct CertificateOrder: Sendable {
       ]
       return
     }
-    // All namespaces share one account, for which the CA remembers validated hosts.
+    // Check which namespace each host is reserved for, because all namespaces share one ACME
+    // account, and the CA caches host validations per account.
     let reservations = HostReservations(in: view)
     for host in Set(requestedHosts).sorted() {
       let problem =
@@ -75,7 +76,8 @@ public struct CertificateOrder: Sendable {
     }
   }
 
-  /// The server and a checksum of the hosts.
+  /// A string that identifies the order's ACME server and hosts: the server URL and a checksum of
+  /// the host names.
   var scope: String { "\(server) \(CRC32C.checksum(Bytes(hosts.joined(separator: ","))))" }
 
   /// The stored certificate, if the configured server has issued it.
@@ -97,7 +99,8 @@ public struct CertificateOrder: Sendable {
     return stored == nil ? .create(address, fields) : .patch(address, fields)
   }
 
-  /// Returns the Events that report the result to the users of the Secret.
+  /// Returns the writes that create an Event with the result for each Ingress or Gateway that uses
+  /// the Secret.
   public func resultEventWrites(failure: String?, at now: WallTime) -> [APIWrite] {
     let result = failure ?? "stored a certificate for \(hosts.joined(separator: ", "))"
     return users.map {

@@ -10,7 +10,8 @@ import ReconcilerKit
 /// neither resets the backoff nor discards a certificate that the CA has already issued.
 public struct OrderState: Equatable, Sendable {
   private let secret: ObjectKey
-  /// The server and the hosts. The state does not apply after one of them has changed.
+  /// The `CertificateOrder.scope` for which this state was recorded. The state no longer applies if
+  /// the ACME server or the hosts change.
   private let scope: String
   /// The number of times that the CA was contacted since the last valid certificate.
   private(set) var attempts = 0
@@ -29,8 +30,9 @@ public struct OrderState: Equatable, Sendable {
     public init(url: String, key: String) { (self.url, self.key) = (url, key) }
   }
 
-  /// The delay before each attempt. The first lets the nodes load the challenge route. The others
-  /// stay within Let's Encrypt's limit of five failed validations per hour, and end at one a day.
+  /// The delay before each attempt. The first delay lets the nodes load the challenge route. The
+  /// later delays keep attempts within Let's Encrypt's limit of five failed validations per hour,
+  /// and grow to one day.
   private static let delaySeconds: [Int64] = [
     2, 15, 60, 240, 960, 3600, 7200, 14_400, 28_800, 57_600, 86_400,
   ]
@@ -48,7 +50,7 @@ public struct OrderState: Equatable, Sendable {
     }
     attempts = Int(clampedInteger("attempts", max: 1000))
     validationFailures = Int(clampedInteger("validationFailures", max: 1000))
-    // The clock may have been wrong when the state was stored.
+    // Limit the stored times, because the clock may have been wrong when they were stored.
     lastAttempt = WallTime(milliseconds: clampedInteger("lastAttempt", max: now.milliseconds))
     nextAttempt = WallTime(
       milliseconds: clampedInteger("nextAttempt", max: now.milliseconds + Self.retryAfterMax.milliseconds))
@@ -60,8 +62,9 @@ public struct OrderState: Equatable, Sendable {
 
   func applies(to order: CertificateOrder) -> Bool { scope == order.scope }
 
-  /// Whether the add-on must reach the challenge itself before it contacts the CA again. The CA is
-  /// still contacted occasionally, because many hosts cannot connect to their own public address.
+  /// Whether the add-on must successfully fetch the challenge URL itself before it contacts the CA
+  /// again. The CA is still contacted occasionally without this check, because many hosts cannot
+  /// connect to their own public address.
   public func requiresSelfCheck(at now: WallTime) -> Bool {
     validationFailures >= 2 && now < Self.time(lastAttempt, plus: max(delaySeconds, 3600))
   }

@@ -11,7 +11,8 @@ public struct AddOn: Sendable {
   public let version: Int
   public let summary: String
   public var settings: [AddOnSetting] = []
-  /// The host programs that are packed into the add-on's image, together with Keelson itself.
+  /// The programs that are copied from the host into the add-on's image, together with the Keelson
+  /// executable.
   public var packedPrograms: [PackagedHostProgram] = []
   /// The port that the add-on's process listens on. If it is in use, a free port is chosen.
   public var preferredPort: UInt16?
@@ -20,8 +21,8 @@ public struct AddOn: Sendable {
   public var cleanup: Cleanup?
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
-  /// Reverts the changes that the add-on's process made to user objects, after the process has
-  /// exited.
+  /// A cleanup that reverts the changes that the add-on's process made to user objects. It runs
+  /// after the process has exited.
   public struct Cleanup: Sendable {
     public let collections: [FollowedCollection]
     public let writes: @Sendable (ControllerCache) -> [APIWrite]

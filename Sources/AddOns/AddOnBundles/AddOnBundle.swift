@@ -22,8 +22,8 @@ public struct AddOnBundle: Sendable {
 /// A process of an add-on, which the host's supervisor keeps running.
 public struct AddOnProcess: Hashable, Sendable {
   public let arguments: [String]
-  /// The API path for health checks. The process is healthy while a GET returns 200 or, if this is
-  /// nil, while it runs.
+  /// The API path for health checks. The process is healthy while a GET of this path returns 200.
+  /// If the path is nil, the process is healthy while it runs.
   public var healthPath: String?
   /// The URL for health checks from the process's own host, where a GET must return 200. The
   /// cluster's CA issues that server's certificate.

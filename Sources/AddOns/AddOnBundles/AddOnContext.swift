@@ -1,4 +1,5 @@
-/// The information about a cluster and the enabling host on which an add-on's bundle may depend.
+/// The information that an add-on's bundle may depend on, about the cluster and about the host on
+/// which the add-on is enabled.
 public struct AddOnContext: Sendable {
   public var clusterDirectory = ""
   /// The directory that contains the bundle's files and the cluster's CA certificate, `ca.crt`.
@@ -7,14 +8,15 @@ public struct AddOnContext: Sendable {
   public var dataDirectory = ""
   /// The path of the process's kubeconfig, which authenticates as `AddOn.user(of:)`.
   public var kubeconfig = ""
-  /// The directory that contains the API's `ca.crt` and, if the bundle needs them, `store-ca.crt`
-  /// and the `.crt` and `.key` of `api`, `store` and `serving`. All are renewed before they expire.
+  /// The directory that contains the API server's `ca.crt`. If the bundle needs them, it also
+  /// contains `store-ca.crt` and the certificates and keys named `api`, `store` and `serving`. All
+  /// certificates are renewed before they expire.
   public var certificateDirectory = ""
   /// The address at which pods and API servers reach this host, or nil without a pod network.
   public var hostAddress: String?
   /// The port that was chosen for `AddOn.preferredPort`, or 0.
   public var port: UInt16 = 0
-  /// The nodes of this host. Only they have the add-on's image and directories.
+  /// The nodes that run on this host. Only these nodes have the add-on's image and directories.
   public var nodes: [String] = []
   public var image = Image()
   public var components = ComponentAddresses()

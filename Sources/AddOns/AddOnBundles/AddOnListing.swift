@@ -3,7 +3,7 @@ public struct AddOnListing: Sendable {
   public private(set) var overview = [["NAME", "VERSION", "STATE", "HEALTH", "SUMMARY"]]
   public private(set) var settings = [["SETTING", "VALUE", "MEANS"]]
   public private(set) var notes: [String] = []
-  /// Whether no add-on is unhealthy, partly enabled or partly disabled.
+  /// False if any add-on is unhealthy, partly enabled or partly disabled.
   public private(set) var isHealthy = true
 
   public init() {}

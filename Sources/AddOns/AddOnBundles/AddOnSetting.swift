@@ -8,7 +8,7 @@ public struct AddOnSetting: Sendable {
   let format: ValueFormat
 
   struct ValueFormat: Sendable {
-    /// Completes the sentence "The value must be ...".
+    /// A description of the valid values, which completes the sentence "The value must be ...".
     let description: String
     let accepts: @Sendable (String) -> Bool
 

@@ -1,6 +1,6 @@
 public import JSON
 
-/// An add-on changes and removes only the objects that carry its label.
+/// Ownership checks: an add-on changes and removes only the objects that have its label.
 extension JSONValue {
   func labelled(for addOn: String) -> JSONValue {
     JSONMergePatch.apply(["metadata": ["labels": [AddOn.label: .string(addOn)]]], to: self)

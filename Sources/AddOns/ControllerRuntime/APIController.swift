@@ -17,8 +17,8 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private let client: APIClient
   private let logger: Logger
   private var next: (timer: LoopTimer, time: Instant)?
-  /// The end of the pause after a reconciliation. The pause lasts as long as the reconciliation
-  /// took, regardless of how fast objects change.
+  /// The earliest time of the next reconciliation. After each reconciliation, the controller waits
+  /// for as long as the reconciliation took, regardless of how fast objects change.
   private var pausedUntil = Machine.now()
 
   public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
@@ -47,7 +47,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     }
   }
 
-  /// Queues the key `everything`.
+  /// Requests a reconciliation by adding the work key `.everything` to the queue.
   public func requestFullReconcile() {
     host.enqueue(.everything)
     scheduleReconcile()

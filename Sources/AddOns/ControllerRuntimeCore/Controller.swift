@@ -3,27 +3,33 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// A reconciler of an add-on. It has the work keys, the queue and the view of a `Reconciler`, but
-/// writes through the API, so no write can cover several objects. `APIController` runs it.
+/// A controller of an add-on, which `APIController` runs. It uses the same work keys, queue and
+/// cluster view as a `Reconciler`, but writes through the API, so it cannot change several objects
+/// atomically.
 ///
-/// A decision must depend only on the objects, because any plan may be dropped or interrupted. The
-/// controller's own state is only for responses and other data that a restart may lose.
+/// Its decisions must depend only on the objects, because any planned writes may be dropped or
+/// interrupted. The controller's own state may hold only query responses and other data that can be
+/// lost in a restart.
 public protocol Controller {
   /// The collections to watch. Nothing is reconciled until all of them have been listed.
   var collections: [FollowedCollection] { get }
 
-  /// Returns the keys to reconcile after an object was added, changed or removed. The cache
-  /// includes the change. The default is `everything`, which is also reconciled once at the start.
+  /// Returns the keys to reconcile after an object was added, changed or removed. The cache already
+  /// includes the change. The default implementation returns `.everything`, which is also
+  /// reconciled once at startup.
   func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey]
 
-  /// Called after a change, after a response, and at the `wakeTime` of the key's last step.
+  /// Reconciles a key. It is called after an object changes, after a response arrives, and at the
+  /// `wakeTime` that the key's last reconciliation returned.
   mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ReconcileResult
 
-  /// Receives the response to a query of a key's step. A status other than 2xx is a failure.
+  /// Handles the response to a query that the reconciliation of `key` requested. A status other
+  /// than 2xx is a failure.
   mutating func handle(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey)
 
-  /// Receives the result of a plan. The failure is nil if all its writes succeeded.
+  /// Handles the result of the writes in `ControllerStep.plans` for one subject. `failure` is nil
+  /// if all of them succeeded.
   mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?)
 }
 
@@ -39,8 +45,9 @@ extension Controller {
 
 /// The result of reconciling one key.
 public struct ReconcileResult: Equatable, Sendable {
-  /// The writes for each subject, such as an object's path. A plan's writes are sent in order,
-  /// until one fails. The plans of different subjects run concurrently.
+  /// The lists of writes (plans), by the subject that they change, such as an object's path. The
+  /// writes of a plan are sent in order until one fails. The plans of different subjects run
+  /// concurrently.
   public var plans: [String: [APIWrite]] = [:]
   /// The queries to send. A query is not sent again while its response is outstanding.
   public var queries: [APIQuery] = []

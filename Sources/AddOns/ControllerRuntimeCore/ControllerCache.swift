@@ -3,7 +3,7 @@ public import KubeClientCore
 public import Objects
 public import ReconcilerKit
 
-/// A `ClusterView` that is filled from API watches. It follows each kind at most once.
+/// A `ClusterView` that is filled from API watches, with at most one watch for each kind.
 ///
 /// It includes the controller's own creations and updates before the watch reports them, so that
 /// they are not repeated. A deletion is included only when the watch reports it.
@@ -64,7 +64,8 @@ public struct ControllerCache: Sendable {
 
   /// Stores the object that the server has returned for a write.
   public mutating func recordWrite(result object: JSONValue) {
-    // A watch that is further ahead may have reported the object's deletion.
+    // Skip collections whose watch has already reached this revision, because the watch may have
+    // reported the object's deletion.
     for (collection, revision) in watched
     where revision < object.revision && collection.selects(object) {
       _ = store(object, isRemoved: false, in: collection)
@@ -88,7 +89,7 @@ public struct ControllerCache: Sendable {
 }
 
 extension FollowedCollection {
-  /// The kind under which a view holds the objects.
+  /// The kind under which a `ClusterView` stores this collection's objects.
   public var storeKind: Kind {
     Kind.storedKind(apiVersion: apiVersion, name: kind)
       ?? Kind(
@@ -103,7 +104,8 @@ extension FollowedCollection {
 }
 
 extension JSONValue {
-  /// A resource version is the store's revision at which the object was last written.
+  /// The object's resource version as a number: the store revision at which the object was last
+  /// written.
   fileprivate var revision: Int64 {
     Int64(AnyKind.Object(value: self).metadata.resourceVersion) ?? 0
   }

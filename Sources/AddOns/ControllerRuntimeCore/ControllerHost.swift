@@ -37,7 +37,8 @@ public struct ControllerHost<Decisions: Controller> {
     let wasListed = hasListed
     var changes = cache.apply(event, to: collection)
     guard hasListed else { return }
-    // The keys of one object may depend on the other collections.
+    // When the last collection is listed, treat all objects as added, because an object's work keys
+    // may depend on the other collections.
     if !wasListed {
       changes = decisions.collections.flatMap { cache.view.objects($0.storeKind) }.map { (nil, $0) }
     }
@@ -66,7 +67,7 @@ public struct ControllerHost<Decisions: Controller> {
     }
   }
 
-  /// Returns when `reconcile` must be called next, or nil if only an event can give it work.
+  /// Returns when `reconcile` must be called next, or nil if there is no work until the next event.
   public func nextReconcileTime(now: Instant) -> Instant? {
     guard hasListed else { return nil }
     return queue.depth > 0 || schedule.hasWaitingKey ? now : queue.nextDue
@@ -89,7 +90,7 @@ public struct ControllerHost<Decisions: Controller> {
     let step = decisions.reconcile(key, in: cache, now: now.wall)
     let plans = step.plans.filter { !$0.value.isEmpty }
     let (started, retryTime) = schedule.startPlans(Set(plans.keys), of: key, now: now.instant)
-    // The wall clock may be set meanwhile, so it is read again within a minute.
+    // Wait at most a minute, because the wall clock may be changed during the wait.
     let wait = step.wakeTime.map {
       Duration.milliseconds(min(max($0.milliseconds - now.wall.milliseconds, 1), 60_000))
     }

@@ -1,10 +1,10 @@
 import Base
 import ReconcilerKit
 
-/// Decides which of a controller's plans start now.
+/// Decides which of a controller's plans (lists of writes) start now.
 ///
-/// A subject has one plan running at a time, and backs off after a failure. A plan that cannot
-/// start is dropped, since it would be stale later, and its key is reconciled again.
+/// Only one plan runs at a time for each subject, with a backoff after a failure. A plan that
+/// cannot start now is dropped, because it would be stale later, and its key is reconciled again.
 struct WritePlanScheduler: Sendable {
   private var subjects: [WorkKey: [String: State]] = [:]
   private var runningCount = 0
@@ -23,7 +23,8 @@ struct WritePlanScheduler: Sendable {
   /// The limit on concurrent plans, so that one controller does not flood the API server.
   static let runningMax = 16
 
-  /// Returns the subjects whose plans start, and when the first backoff among the others ends.
+  /// Starts the requested plans that may run now. Returns their subjects, and the earliest time at
+  /// which the backoff of another subject ends.
   mutating func startPlans(_ requested: Set<String>, of key: WorkKey, now: Instant) -> (
     started: [String], retryTime: Instant?
   ) {

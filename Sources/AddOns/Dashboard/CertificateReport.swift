@@ -9,7 +9,8 @@ public enum CertificateReport: Sendable {
   case directory(String)
   case files([String])
 
-  /// Returns the state that `keelson status` gives to a certificate with these dates.
+  /// A function that returns the state that `keelson status` reports for a certificate with these
+  /// dates.
   public typealias Check = @Sendable (_ notBefore: WallTime, _ notAfter: WallTime) -> String
 
   func json(_ check: Check) throws(Errno) -> JSONValue {
@@ -36,13 +37,15 @@ public enum CertificateReport: Sendable {
     return found
   }
 
-  /// The file of a CA holds two certificates during a rollover.
+  /// Returns a row for each certificate in a file. A CA's file has two certificates during a
+  /// rotation.
   private static func certificateRows(ofFile path: String, named name: String, _ check: Check) -> [JSONValue] {
     do {
       let certificates = try Certificate.parseAll(inPEM: Files.read(path))
       let latest = certificates.filter { $0.isSigned(by: $0) }.max { $0.notAfter < $1.notAfter }
       return certificates.map { certificate -> JSONValue in
-        // A CA may come close to its expiry if its successor already exists.
+        // Check an unexpired CA certificate by the dates of the newest one, because its approaching
+        // expiry is harmless once a replacement exists.
         let isSelfSigned = certificate.isSigned(by: certificate)
         let checked =
           isSelfSigned && certificate.notAfter > Machine.wallTime()

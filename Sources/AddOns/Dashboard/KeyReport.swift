@@ -16,7 +16,8 @@ struct StoreKeysReport: Sendable {
 
   /// Returns the value of `?key=`, or one page of the keys with `?prefix=` that follow `?after=`.
   func json(for context: DashboardRequest) async throws -> JSONValue {
-    // The keys contain objects of every kind, so authorizing only the path would bypass RBAC.
+    // Require permission to list all resources. The keys hold objects of every kind, so authorizing
+    // only the URL path would bypass RBAC.
     try context.requirePermission(AccessAttributes(verb: "list", .resource(.init(group: "*", plural: "*"))))
     let path = context.target["key"] ?? context.target["prefix"] ?? ""
     guard Self.roots.contains(where: { path.hasPrefix(bytes: $0) }) else {
@@ -40,7 +41,7 @@ struct StoreKeysReport: Sendable {
     }
     var result = Self.summaryJSON(entry).object ?? JSONObject()
     let parts = key.split(byte: "/")
-    // The record of an Ingress contains private keys and password hashes.
+    // The stored configuration of an Ingress contains private keys and password hashes.
     if parts.starts(with: ["registry", "secrets"])
       || parts.dropFirst(2).starts(with: ["desired", "ingress"])
     {

@@ -7,7 +7,8 @@ import StoreClient
 /// Limits the number of sign-in links and sessions, so that a user without any permissions can
 /// neither fill the store nor keep others from signing in.
 ///
-/// Each link and session has an empty key with its lease, under `/page/owners/<owner>/`.
+/// Each link and session is counted by a key under `/page/owners/<owner>/`, which has an empty
+/// value and the same lease.
 struct SessionQuota: Sendable {
   let store: StoreClient
 
@@ -15,14 +16,15 @@ struct SessionQuota: Sendable {
   static let ownerLength = 16
   private static let prefix = "/page/owners/"
   private static let entriesMax: Int64 = 8192
-  /// An owner's limit is the free entries divided by this number: about 480 entries in an idle
-  /// cluster.
+  /// The divisor that gives one owner's limit from the number of free entries. The limit is about
+  /// 480 entries in an idle cluster.
   private static let shareDivisor: Int64 = 16
 
   /// Returns the owner identifier against which a user's entries count. Throws 429 if the quota is
   /// exhausted.
   func admittedOwnerID(_ user: UserInfo) async throws -> String {
-    // A team can create any number of service accounts.
+    // All service accounts of a namespace count as one owner, because a team can create any number
+    // of them.
     let namespace = user.name.removingPrefix("system:serviceaccount:")?.split(atFirst: ":")?.before
     let name =
       namespace.map { "the service accounts of the namespace \($0)" } ?? "the user \(user.name)"

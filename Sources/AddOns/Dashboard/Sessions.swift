@@ -37,7 +37,8 @@ struct DashboardSessions: Sendable {
         403, "Forbidden", "a dashboard session cannot create sign-in links; run 'keelson dashboard'"
       )
     }
-    // The secret starts with the owner, so that the session counts against the same quota.
+    // The secret starts with the owner identifier, so that the session counts against the same
+    // quota as the link.
     let owner = try await quota.admittedOwnerID(context.user)
     let secret = owner + Self.newSecret()
     try await links.put(
@@ -72,8 +73,8 @@ struct DashboardSessions: Sendable {
     return APIResponse(.noContent, HeaderFields([cookie.setCookieHeader("", seconds: 0)]))
   }
 
-  /// Returns the session's credentials. Throws 401 unless the request has both halves of an
-  /// unexpired session's secret.
+  /// Returns the session's credentials. Throws 401 unless the request has the secret of an
+  /// unexpired session, of which one half is in a cookie and the other in a header.
   func credentials(of request: APIRequest) async throws -> DashboardCredentials {
     guard let secret = DashboardCookie(of: request).sessionSecret,
       let credentials = try await sessions.credentials(under: secret)

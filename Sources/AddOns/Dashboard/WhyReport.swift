@@ -38,7 +38,8 @@ actor WhyCommandReport {
     ]
   }
 
-  /// Throws 403 before 404, so that nobody learns the names of objects that they may not read.
+  /// Returns the object that the request names. It throws 403 before it would throw 404, so that
+  /// users cannot learn the names of objects that they may not read.
   private static func requestedObject(of context: DashboardRequest) throws(APIStatus) -> StoredObject {
     guard
       let kind = context.view.types.table.resource(named: context.target["resource"] ?? "")?.kind,

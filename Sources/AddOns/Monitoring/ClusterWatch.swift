@@ -108,7 +108,7 @@ final class ClusterWatch {
   func report(_ problems: [DiscoveryProblem]) {
     guard !problems.isEmpty else { return }
     for problem in problems { logger.warn(problem.message, ["object": problem.object]) }
-    // The task needs no owner, because it exits at its first failure or timeout.
+    // The task is never cancelled, because it exits at its first failure or timeout.
     Task(executorPreference: loop) { [client, logger] in
       do {
         for problem in problems.prefix(ClusterWatch.eventsMax) {

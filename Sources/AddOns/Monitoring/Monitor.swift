@@ -90,7 +90,8 @@ public final class Monitor {
     port.handlers["/api/v1/status/runtimeinfo"] = { _ in status.runtime }
   }
 
-  /// Each check starts a process and queries all hosts, so the interval has a minimum.
+  /// Returns the scrape target for the metrics of `keelson status`, if they are enabled. Its
+  /// interval is at least 15 s, because each scrape starts a process and queries all hosts.
   private func statusTargets(_ settings: MonitorSettings, loop: EventLoop) -> [ScrapeTarget] {
     guard let check = settings.clusterStatus else { return [] }
     let interval = max(settings.interval, .seconds(15))

@@ -1,6 +1,6 @@
 /// A parsed and type-checked PromQL expression, with the semantics of Prometheus 2.42.
 ///
-/// Times are in milliseconds since 1970, within `QueryLimits.times`. An evaluation throws an
+/// Times are in milliseconds since 1970, within `QueryLimits.times`. An evaluation throws a
 /// `QueryEvaluationError`, or any error of the source.
 public struct Query: Sendable {
   public let text: String

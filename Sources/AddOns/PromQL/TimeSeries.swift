@@ -30,8 +30,8 @@ extension [TimeSeries] {
     return groups
   }
 
-  /// Drops the empty series and joins those with equal labels. Throws `collision` if two of these
-  /// have a sample at the same time.
+  /// Drops the empty series and merges those with equal labels. Throws `collision` if two series
+  /// with equal labels have a sample at the same time.
   func mergedByLabels(or collision: QueryEvaluationError = .sameLabels) throws(QueryEvaluationError)
     -> [TimeSeries]
   {
@@ -49,8 +49,8 @@ extension [TimeSeries] {
     return result
   }
 
-  /// Drops the metric names. As in Prometheus, equal label sets are then an error even at different
-  /// times.
+  /// Drops the metric names. As in Prometheus, it is an error if two series then have equal labels,
+  /// even if their samples are at different times.
   func withoutNames() throws(QueryEvaluationError) -> [TimeSeries] {
     let result = map { TimeSeries(labels: $0.labels.withoutName, samples: $0.samples) }
     guard Set(result.map(\.labels)).count == count else { throw .sameLabels }

@@ -6,7 +6,7 @@ public enum Limits {
   public static let transactionOperationsMax = 128
   /// etcd's `--quota-backend-bytes` default: 2 GiB.
   public static let quotaBackendBytes: UInt64 = 2 << 30
-  /// The minimum length at which bytes are written to a file or a socket without copying, in a
-  /// separate system call. It is cheaper to copy shorter ones together first.
+  /// The minimum length at which a payload is written to a file or a socket in its own system call,
+  /// without being copied. Shorter payloads are cheaper to copy into one buffer first.
   public static let sharedBytesMin = 32 << 10
 }

@@ -4,11 +4,12 @@ internal import CLinux
 /// The kernel's scheduling of the calling process, sched(7).
 public enum CPUPriority {
   private static let nice: Int32 = -15
-  /// The shortest time slice. From Linux 6.12, a thread with a shorter one preempts the others.
+  /// The shortest time slice that the kernel allows. Since Linux 6.12, a thread with a shorter time
+  /// slice preempts other threads.
   private static let sliceNanoseconds: UInt64 = 100_000
 
-  /// Lets a process that has one thread run soon after it wakes, even if all processors are busy.
-  /// Without CAP_SYS_NICE, it does nothing.
+  /// Raises the scheduling priority of a single-threaded process, so that it runs soon after it
+  /// wakes even if all CPUs are busy. Does nothing without CAP_SYS_NICE.
   public static func preferLowLatency() {
     guard clinux_set_priority(nice, sliceNanoseconds) == 0, clinux_leads_session() != 0 else {
       return

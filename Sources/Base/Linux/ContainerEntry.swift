@@ -21,7 +21,7 @@ public struct ContainerExecSpecification: Sendable {
   /// Bit n stands for capability n.
   public var capabilities: UInt64 = 0
   public var forbidsNewPrivileges = true
-  /// A program that `seccompFilter(of:)` has read; empty for none.
+  /// The compiled seccomp filter, as `seccompFilter(of:)` returns it, or empty for no filter.
   public var seccompFilter = Bytes()
   public var oomScoreAdjustment = 0
   public var cgroupFiles: [String] = []
@@ -30,8 +30,9 @@ public struct ContainerExecSpecification: Sendable {
 
   public init() {}
 
-  /// Starts a child that leads a session and exits with the command's exit code. It does not wait.
-  /// If the command cannot be started, the child writes the reason to `output`.
+  /// Starts the command in a child process that is a session leader and exits with the command's
+  /// exit code. It does not wait for the child. If the command cannot be started, the child writes
+  /// the reason to `output`.
   public func start(
     beside process: borrowing ProcessDescriptor, output: borrowing FileDescriptor
   ) throws(Errno) -> Process {

@@ -1,6 +1,7 @@
 internal import Glibc
 
-/// The permissions that this process and its later children withhold from new files, umask(2).
+/// The umask of this process and of the children that it starts later: the permissions that are
+/// removed from new files (umask(2)).
 public enum FileCreationMask {
   public static func set(_ mask: UInt32) {
     umask(mask)

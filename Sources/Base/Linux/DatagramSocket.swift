@@ -25,8 +25,9 @@ public struct DatagramSocket: ~Copyable {
   /// Returns the descriptor, which the caller must close.
   public consuming func releaseDescriptor() -> Int32 { descriptor.releaseDescriptor() }
 
-  /// Opens a server's socket. The host need not have the address yet (IP_FREEBIND), and another
-  /// server may have the same port on the wildcard address, if it allows that.
+  /// Opens a server socket. The address need not be assigned to the host yet (IP_FREEBIND). Another
+  /// server may use the same port on the wildcard address, if that server also allows address
+  /// reuse.
   public static func bind(to address: SocketAddress) throws(Errno) -> DatagramSocket {
     let socket = try DatagramSocket(for: address)
     _ = try checkErrno(clinux_reuse_address(socket.rawValue))

@@ -19,7 +19,8 @@ public enum DirectoryWalk {
       let withoutLinks: UInt64 = 0x04
       let file = FileDescriptor(
         owning: try checkErrno(unsafe clinux_open_path(directory, name, withoutLinks)))
-      // The name may refer to another file since `status` was read.
+      // Read the mode again, because the name may refer to another file than when `status` was
+      // read.
       let mode = try file.status().mode
       _ = try checkErrno(clinux_set_group(file.rawValue, group))
       try Files.setMode(file.procPath, mode | bits)

@@ -18,7 +18,8 @@ public struct Epoll: ~Copyable {
     public static let hungUp = Readiness(rawValue: 0x010)
     /// The peer will send no more data.
     public static let peerClosed = Readiness(rawValue: 0x2000)
-    /// An interest only: each event is reported once, even if the descriptor stays ready.
+    /// A flag that can be requested but is never returned. Each event is reported once, even if the
+    /// descriptor stays ready.
     public static let edgeTriggered = Readiness(rawValue: 1 << 31)
   }
 
@@ -141,18 +142,19 @@ public struct Signal: Hashable, Comparable, Sendable {
     precondition(outcome == 0, "a thread can signal itself")
   }
 
-  /// Signals as the kernel's bit set.
+  /// Converts signals to the kernel's signal mask.
   static func mask(_ signals: [Signal]) -> UInt64 {
     signals.reduce(0) { $0 | 1 << UInt64($1.number - 1) }
   }
 }
 
-/// Signals as events, signalfd(2).
+/// A descriptor from which pending signals are read; see signalfd(2).
 public struct SignalDescriptor: ~Copyable {
   private let descriptor: FileDescriptor
 
-  /// Blocks the signals in the calling thread and in threads that it starts later. Call it before
-  /// any other thread runs, or that thread still handles them with the default action.
+  /// Blocks the signals in the calling thread and in threads that it starts later. Call this before
+  /// starting any other thread, because an existing thread would still handle the signals with the
+  /// default action.
   public init(_ signals: [Signal]) throws(Errno) {
     let mask = Signal.mask(signals)
     _ = try checkErrno(clinux_signals_block(mask))

@@ -1,6 +1,6 @@
 internal import CLinux
 
-/// A failed system call's number, as errno(3) lists them.
+/// The error number of a failed system call; see errno(3).
 public struct Errno: Error, Hashable, Sendable {
   public let rawValue: Int32
   /// The kernel's error message, which only netlink provides. Errors with the same number are

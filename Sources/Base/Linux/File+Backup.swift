@@ -2,8 +2,8 @@ internal import CLinux
 
 /// Calls that backups need.
 extension Files {
-  /// Removes the file if SIGHUP, SIGINT or SIGTERM ends this process. Only the path of the last
-  /// call counts, and a signal that the process ignores or handles has no effect.
+  /// Removes the file if SIGHUP, SIGINT or SIGTERM terminates this process. Each call replaces the
+  /// path of the previous call. Signals that the process ignores or handles do not remove the file.
   public static func removeOnTermination(_ path: String) throws(Errno) {
     // Safety: the call copies the path.
     _ = try checkErrno(unsafe clinux_remove_on_termination(path))

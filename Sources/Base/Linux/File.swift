@@ -105,7 +105,7 @@ public enum Files {
   {
     let temporaryPath = path + ".new"
     let file = try open(temporaryPath, [.write, .create, .truncate], mode: mode)
-    // Otherwise the umask would decide whether other users can read the file.
+    // Set the mode explicitly, because the umask may have removed the permissions of other users.
     if mode & 0o077 != 0 { try setMode(temporaryPath, mode) }
     try file.write(bytes)
     try file.sync()

@@ -23,7 +23,7 @@ public struct PauseProcessSpecification: Sendable {
     let pause = clinux_pause(
       network: opened[0], ipc: opened[1], uts: opened[2], users: opened[3],
       kept: inheritedDescriptor ?? -1)
-    // Safety: the call fills the gate and keeps no pointer.
+    // Safety: the call writes to `gate` and keeps no pointer.
     return try checkErrno(unsafe clinux_pause_gated(pause, &gate))
   }
 }

@@ -11,7 +11,8 @@ public struct PrivateRoot {
   public static var isEntered: Bool { Files.exists(marker) }
 
   private static let marker = "/.keelson-private-root"
-  /// The usual permissions protect the files in these directories.
+  /// The host directories that every private root includes. Their files are protected only by the
+  /// normal file permissions.
   private static let systemDirectories = [
     "/usr", "/lib", "/lib64", "/etc", "/dev", "/proc", "/sys",
   ]
@@ -25,7 +26,8 @@ public struct PrivateRoot {
     try mountTmpfs("")
     try Files.open(staging + Self.marker, [.read, .create]).close()
     for path in Self.systemDirectories where Files.exists(path) { try bindMount(path, [.recursive]) }
-    // /etc/resolv.conf often links to a file in /run. The mounts below it belong to pods.
+    // /etc/resolv.conf often links to a file in /run. The bind mount is not recursive, because the
+    // mounts below /run belong to pods.
     if Files.exists("/run") { try bindMount("/run", []) }
   }
 

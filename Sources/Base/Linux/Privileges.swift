@@ -16,7 +16,7 @@ public enum Privileges {
     case administerSystem = 21
   }
 
-  /// Whether the process has all of the capabilities above.
+  /// Whether the process has every capability in `Capability`.
   public static var hasAllCapabilities: Bool {
     let lines = ((try? Files.read("/proc/self/status").text) ?? "").split(byte: "\n")
     let text = lines.compactMap { $0.removingPrefix("CapEff:\t") }.first ?? ""

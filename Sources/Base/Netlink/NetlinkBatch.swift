@@ -1,7 +1,7 @@
 public import Base
 
-/// Requests that reach the kernel in one datagram. They are written straight into its buffer, so a
-/// table of any size costs no allocation per entry.
+/// Netlink requests that are sent to the kernel in one datagram. They are encoded directly into one
+/// buffer, so no allocation is needed per entry.
 public struct NetlinkBatch: Sendable {
   private var writer = NetlinkWriter()
   /// The number of requests.

@@ -29,9 +29,9 @@ public struct NetlinkMessage: Equatable, Sendable {
     public static let exclusive = Flags(rawValue: 0x200)
     public static let create = Flags(rawValue: 0x400)
     public static let append = Flags(rawValue: 0x800)
-    /// An error repeats only the header of its request.
+    /// In an error message: only the header of the failed request is included.
     static let capped = Flags(rawValue: 0x100)
-    /// An error, or the end of a dump, has attributes.
+    /// In an error or end-of-dump message: extended acknowledgement attributes are included.
     static let hasExtendedAck = Flags(rawValue: 0x200)
   }
 

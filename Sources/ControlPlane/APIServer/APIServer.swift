@@ -42,8 +42,8 @@ public final class APIServer {
   private enum Limits {
     /// The maximum duration of a shutdown, even if requests are still in flight.
     static let shutdownTimeout = Duration.seconds(10)
-    /// The time for newly connected clients to send a request. A connection that is idle for
-    /// `idleThreshold` is not waited for.
+    /// How long a shutdown waits for newly connected clients to send a request. It does not wait
+    /// for a connection that has been idle for `idleThreshold`.
     static let requestGracePeriod = Duration.seconds(2)
     static let idleThreshold = Duration.milliseconds(250)
     /// The time for connections to flush their remaining output.
@@ -53,8 +53,8 @@ public final class APIServer {
     static let writeBufferMarks = TCPConnection.Watermarks(low: 64 << 10, high: 256 << 10)
   }
 
-  /// Listens immediately, and serves requests once the watch cache is filled. Until then, a
-  /// predecessor keeps serving.
+  /// Listens immediately, and serves requests once the watch cache is filled. Until then, the API
+  /// server that this one replaces, if any, keeps serving.
   public init(
     _ configuration: APIServerConfiguration, client: StoreClient, workers: WorkerPool,
     loop: EventLoop, logger: Logger
@@ -79,7 +79,8 @@ public final class APIServer {
     externalCaller = OutboundCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
-    // With one connection, the store sends the events of both watches together.
+    // The core and the history share one connection, so that the store sends the events of their
+    // watches together.
     let storeCaller = StoreEffectExecutor(client: client, logger: logger) { [weak self] event in
       if self?.history?.tryHandle(event) != true { host.enqueue(.store(event)) }
     }

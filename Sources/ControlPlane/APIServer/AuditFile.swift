@@ -61,7 +61,8 @@ public struct AuditFile: Sendable {
     try Files.open(path, [.write, .create, .append])
   }
 
-  /// logrotate may have created a new file that only root can write.
+  /// Opens the file, and first rotates it if access is denied. logrotate may have created a new
+  /// file that only root can write.
   private func openReplacingForeignFile() throws(Errno) -> FileDescriptor {
     do throws(Errno) {
       return try open()

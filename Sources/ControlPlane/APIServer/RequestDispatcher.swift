@@ -107,7 +107,7 @@ final class RequestDispatcher {
   /// Marks the request as relayed, so that the core is notified of its response's progress.
   func markRelayed(_ id: RequestID, adding fields: HeaderFields) {
     requests[id]?.addedFields = fields
-    // The other server does the handshake.
+    // The upstream server performs the WebSocket handshake.
     requests[id]?.handshake = nil
   }
 

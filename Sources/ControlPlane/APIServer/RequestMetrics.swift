@@ -49,7 +49,8 @@ final class RequestMetrics {
   }
 
   private enum ResourceName: Hashable {
-    /// Built-in resources exist until the process exits, and an identifier is cheaper to hash.
+    /// A built-in resource, by object identity. This is cheaper to hash than names, and is stable
+    /// because built-in resources exist until the process exits.
     case builtIn(ObjectIdentifier)
     case custom(group: String, version: String, plural: String)
   }

@@ -24,13 +24,15 @@ final class UpstreamProxy {
     let stream: HTTPConnection
     var relayedResponse: any RelayedResponse
     let wantsUpgrade: Bool
-    /// Nil for other servers, whose failures are not cluster failures and are not logged.
+    /// The request to a node agent. Nil for pods and extension API servers, whose failures are not
+    /// cluster failures and are not logged.
     let agent: AgentRequest?
     var hasHead = false
   }
 
   private enum Timeouts {
-    /// The head of a followed log is sent immediately, so this only has to cover a slow agent.
+    /// The timeout for a node agent's response headers. An agent sends them immediately, even for
+    /// `kubectl logs --follow`, so this only has to allow for a slow agent.
     static let agentHead = Duration.seconds(30)
     /// A pod may hold a request open until it has data (long polling).
     static let podHead = Duration.seconds(3_600)

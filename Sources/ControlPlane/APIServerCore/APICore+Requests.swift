@@ -77,7 +77,7 @@ extension APICore {
     perform(verdict, id)
   }
 
-  /// Returns nil for a request that waits for a seat, or for a slice of the server's time.
+  /// Returns nil if the request must wait for a flow control seat or a time slice.
   private mutating func nextAction(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction? {
     let serving = ServerContext(
       view: cache.view, revision: cache.revision, isReady: isReady,
@@ -211,7 +211,8 @@ extension APICore {
     }
   }
 
-  /// Resumes the requests that waited only for this step's changes and are still waiting.
+  /// Resumes the requests in `briefWaiters`, even if the view has not yet reached the revision that
+  /// they wait for.
   mutating func resumeSameStepWaiters() {
     guard !briefWaiters.isEmpty else { return }
     let ids = briefWaiters
@@ -298,7 +299,8 @@ extension APICore {
       let revision = response.header?.revision ?? 0
       guard response.succeeded else {
         exchanges[id]?.conflictCount += 1
-        // Every write in a namespace may change its quota: only the request timeout applies then.
+        // Every write in a namespace may update the same quota, so quota writes are retried until
+        // the request times out.
         let writesQuota = commit.transaction.writtenObjects.contains {
           $0.key.kind == .resourceQuota
         }

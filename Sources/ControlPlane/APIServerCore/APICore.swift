@@ -85,7 +85,7 @@ public struct APICore: Core, Sendable {
     case log(LogMessage)
     /// The events are appended to the audit log, in this order.
     case audit([AuditEvent])
-    /// Follows `stop` once every request has a response.
+    /// Emitted after the `stop` event, once every request has a response.
     case stopped
   }
 
@@ -149,7 +149,8 @@ public struct APICore: Core, Sendable {
   var awaitingBackfill: [RequestID] = []
   /// When to load the past changes even if no watch needs them. Nil once loading has started.
   private var backfillDue: Instant?
-  /// Gives priority to the first requests after startup.
+  /// How long to wait before loading past changes, so that the first requests after startup have
+  /// priority.
   private static let backfillDelay = Duration.seconds(1)
   /// The commits that write an Event and wait for a lease, in order of arrival.
   var awaitingEventLease: [(RequestID, PendingCommit)] = []
@@ -171,7 +172,7 @@ public struct APICore: Core, Sendable {
     random = PRNG(seed: configuration.entropy)
     issuerKeys = configuration.settings.oidc.map(OIDCKeyCache.init)
     audit = configuration.auditPolicy.map { AuditTrail($0, entropy: ~configuration.entropy) }
-    // A request that gets its seat late still has most of its time left.
+    // Limit the wait, so that a request still has most of its timeout left after it gets a seat.
     flows = FlowControl(seats: configuration.seats, waitMax: configuration.requestTimeout / 4)
   }
 
@@ -229,7 +230,7 @@ public struct APICore: Core, Sendable {
       if watch == cache.backfillWatch {
         handleBackfillDelivery(delivery)
       } else if watch == cache.watch {
-        // Late deliveries from any other, cancelled watch are ignored.
+        // Only the current watch is handled. Late deliveries from cancelled watches are ignored.
         perform(cache.handle(delivery, now: now.instant, random: &random))
       }
     case .relayed(let id, let progress): auditRelayProgress(id, progress)
@@ -442,8 +443,9 @@ public struct APICore: Core, Sendable {
 }
 
 extension APICore.Event {
-  /// Whether the loop has polled its sockets before this event. Other events can follow directly
-  /// from an effect, so several slices would otherwise be sent in one loop iteration.
+  /// Whether this event starts a new loop iteration, which means that the loop has polled its
+  /// sockets before it. Other events can result directly from an effect; counting them would allow
+  /// several time slices in one iteration.
   fileprivate var startsIteration: Bool {
     switch self {
     case .tick, .request, .store: true

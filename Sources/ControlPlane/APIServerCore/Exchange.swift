@@ -24,8 +24,8 @@ public struct RequestState: Sendable {
   /// The store's revision at some time after the request arrived, so it covers every write
   /// acknowledged before. Nil until a linearizable read has returned.
   public var storeRevision: Int64?
-  /// With `.refresh`, runs the handler again once `storeRevision` is known, and waits for the view
-  /// only until the end of that step.
+  /// Whether `.refresh` runs the handler again at the end of the step in which `storeRevision`
+  /// becomes known, even if the view has not reached that revision.
   var waitsBriefly = false
   /// The number of this request's Txns that failed because a compared key had changed.
   public var conflictCount = 0
@@ -37,7 +37,7 @@ public struct RequestState: Sendable {
   var auditAnnotations: [String: String] = [:]
   /// The state of the webhook calls. Nil in a cluster without webhooks and policies.
   @IndirectOptional var admission: AdmissionProgress?
-  /// The last request to the shell. `answer` may hold its response.
+  /// The last request to the shell. `lastResult` may hold its response.
   var pendingShellRequest: ShellRequest?
   /// Whether the request is a store health check, for which a store error or timeout is a result.
   var probesStore = false
@@ -154,8 +154,8 @@ public indirect enum HandlerAction: Sendable {
 public struct PendingCommit: Sendable {
   public var transaction: ObjectTransaction
   public var then: Continuation
-  /// A key that bursts of such requests all write. They commit one at a time, because otherwise
-  /// each success would force all the others to retry.
+  /// A key that many concurrent requests of this type write. They commit one at a time, because
+  /// otherwise each success would force all the others to retry.
   var contendedKey: StoreKey?
 
   public enum Continuation: Sendable {

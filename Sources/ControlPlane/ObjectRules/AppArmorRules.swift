@@ -48,7 +48,8 @@ extension Validator {
     }
   }
 
-  /// Rejects changes to a pod's AppArmor annotations, because its containers would not follow them.
+  /// Rejects changes to a pod's AppArmor annotations, because they would have no effect on its
+  /// containers.
   mutating func validateAppArmorAnnotations(of pod: JSONObject, replacing old: JSONObject) {
     let changed = (pod.appArmorAnnotations + old.appArmorAnnotations).map(\.name).filter {
       pod.metadata.annotations.json[$0] != old.metadata.annotations.json[$0]

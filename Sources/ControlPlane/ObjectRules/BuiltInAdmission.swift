@@ -5,7 +5,7 @@ import ReconcilerKit
 /// The changes and rejections of Kubernetes' built-in admission plugins. The API server adds
 /// service account token volumes and checks that the account exists.
 public enum BuiltInAdmission {
-  /// Admits a new pod: ServiceAccount, DefaultTolerationSeconds.
+  /// Applies the admission plugins ServiceAccount and DefaultTolerationSeconds to a new pod.
   static func admitNewPod(_ pod: inout CoreV1.Pod) -> Rejection? {
     if pod.spec.serviceAccountName.isEmpty { pod.spec.serviceAccountName = "default" }
     if pod.spec.serviceAccount.isEmpty { pod.spec.serviceAccount = "default" }
@@ -39,7 +39,7 @@ public enum BuiltInAdmission {
     return nil
   }
 
-  /// Admits a pod update: DefaultTolerationSeconds.
+  /// Applies the admission plugin DefaultTolerationSeconds to a pod update.
   public static func admitPodUpdate(_ pod: inout JSONObject) {
     addTolerations(to: &pod[as: CoreV1.Pod.self])
   }

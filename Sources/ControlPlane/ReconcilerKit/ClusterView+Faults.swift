@@ -50,8 +50,9 @@ extension ClusterView {
     return max(own, sourceObjectKey(of: key).flatMap { self[$0] }?.modRevision ?? 0)
   }
 
-  /// Attributes a crash from now on to this key. A reconciler that handles many objects in one plan
-  /// calls it for each, so that only the object that caused a crash is quarantined.
+  /// Records the key that is being processed, so that a crash is attributed to it. A reconciler
+  /// that handles many objects in one plan calls this for each, so that only the object that caused
+  /// a crash is quarantined.
   public func beginProcessing(_ key: WorkKey) {
     guard let reader else { return }
     reader.crashContext.setCurrentWork(reconciler: reader.name, key: key.text, revision: revision(of: key))

@@ -34,8 +34,9 @@ public struct ClusterView: Sendable {
 
   public init() {}
 
-  /// A view that is not fully indexed only parses Services and disruption budgets on insertion. It
-  /// finds other objects by label or selector with a scan, and has no groups for them.
+  /// Creates an empty view. If `isFullyIndexed` is false, only Services and disruption budgets are
+  /// parsed on insertion. Other objects are found by label or selector with a scan, and belong to
+  /// no `ObjectGroup`.
   public init(isFullyIndexed: Bool) {
     self.isFullyIndexed = isFullyIndexed
   }

@@ -22,8 +22,8 @@ public enum WriteIntent: Hashable, Sendable {
   case delete(StoredObject, DeleteOptions)
   /// Writes a key that is not an API object. If `from` is nil, the key must not exist.
   case put(StoreKey, JSONObject, from: StoredObject?)
-  /// Creates such a key with an empty value. The write is unconditional, so steps that write the
-  /// same marker do not conflict.
+  /// Creates a key that is not an API object, with an empty value. The write is unconditional, so
+  /// steps that write the same key do not conflict.
   case putMarker(StoreKey)
   /// Writes an encoded record under `/network/`. If `from` is nil, the key must not exist.
   case putRecord(NetworkKey, Bytes, from: StoredObject?)

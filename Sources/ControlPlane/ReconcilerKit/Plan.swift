@@ -57,7 +57,8 @@ public struct ReconcilePlan: Equatable, Sendable {
 
 /// A group of writes that is committed atomically, in one Txn. It writes at most one object per API
 /// collection, because a client that resumes a watch at a resourceVersion could miss the second
-/// one. The exception is quotas: all that admission charges are written with the object.
+/// one. The exception is ResourceQuotas: every quota whose usage the object increases is written in
+/// the same Txn.
 public struct Step: Hashable, Sendable {
   public var intents: [WriteIntent]
   /// Preconditions for the step, in addition to those implied by the intents.

@@ -20,7 +20,7 @@ public enum PlantedBug: String, PlantableBug {
   case slowNodeReplaced = "slow-node-replaced"
   /// A ReplicationController counts only its pods that are ready.
   case unreadyReplicasUncounted = "unready-replicas-uncounted"
-  /// A canary gets its pods without waiting for the weights of its Service.
+  /// A canary's pods are created before the traffic weights of its Service are set.
   case podsBeforeWeights = "pods-before-weights"
   /// A StatefulSet starts a pod before its predecessor is ready.
   case ordinalOutOfOrder = "ordinal-out-of-turn"

@@ -28,7 +28,7 @@ public final class ComponentProcess {
   public typealias RunExternalCall = (ExternalCall, @escaping (ExternalCall.Outcome) -> Void) ->
     Void
 
-  /// `leaseFile` stores the election lease ID across restarts.
+  /// Creates the process. `leaseFile` stores the election lease ID across restarts.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
     logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,

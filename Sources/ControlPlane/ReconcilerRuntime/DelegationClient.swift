@@ -8,11 +8,12 @@ public import Transport
 /// Sends steps to the API servers for admission, concurrently. Connects on first use. All methods
 /// must be called on the loop's thread.
 public final class DelegationClient {
-  /// The first server is the one in use.
+  /// The API servers. The first one is currently in use.
   private var servers: [Endpoint]
   private let client: HTTPClient
 
-  /// An API server itself times out a request after one minute, however many webhooks it calls.
+  /// Slightly longer than the API server's own timeout of one minute, which covers all webhook
+  /// calls of a request.
   private static let timeout = Duration.seconds(65)
 
   /// `servers` must not be empty. `settings` contains their CA and the client certificate.

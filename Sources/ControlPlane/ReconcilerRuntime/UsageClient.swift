@@ -11,7 +11,8 @@ public import Transport
 public final class UsageClient {
   private let servers: [HTTPClient.Server]
   private var idle: [HTTPClient]
-  /// Bounded, because the component has at most one request in flight per key.
+  /// The queued requests. The queue is bounded, because the component has at most one request in
+  /// flight per key.
   private var waiting = Deque<(UsageRequest, (UsageResponse.Outcome) -> Void)>()
 
   /// The maximum number of concurrent requests, matching Kubernetes' five workers.

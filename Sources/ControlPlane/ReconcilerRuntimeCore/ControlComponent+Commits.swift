@@ -34,23 +34,25 @@ extension ControlComponent {
     static let requestBytesMax = 1_572_864
     /// Limits the plans per step, so that lease renewals and responses are not delayed.
     static let plansPerStepMax = 64
-    /// This many writes count as one more plan. Rejected writes take time, but use no commit slot.
+    /// The number of writes that count as one additional plan toward `plansPerStepMax`. Rejected
+    /// writes take time, but do not count toward `commitsMax`.
     static let writesPerPlan = 8
 
-    /// Returns the pause after a plan that visited this many objects.
+    /// Returns the delay before a key's next plan, after a plan that visited this many objects.
     ///
-    /// Each pod of a large workload queues the workload's key, and each plan visits all its pods. A
-    /// proportional pause keeps the cost per second of such a key constant, so the total is linear
-    /// in the number of pods.
+    /// A change to any pod of a large workload queues the workload's key, and each plan visits all
+    /// its pods. A proportional delay keeps the cost per second of such a key constant, so the
+    /// total cost is linear in the number of pods.
     static func pauseDuration(afterVisiting objects: Int) -> Duration {
       objects < 200 ? .zero : min(.microseconds(objects * 50), .seconds(1))
     }
 
-    /// Returns the pause after a write of this duration; see `Reconciler.batchesChanges`.
+    /// Returns the delay before a key's next plan, after a write that took this long; see
+    /// `Reconciler.batchesChanges`.
     ///
-    /// A new pod takes about ten writes and watch events to become ready, so a busy cluster skips
-    /// the statuses in between. The pause is short if few keys are active, because it would then
-    /// only delay their next step.
+    /// A new pod takes about ten writes and watch events to become ready, so the delay lets a busy
+    /// cluster skip intermediate status updates. It is short if few keys are active, because it
+    /// would then only slow those keys down.
     static func pauseDuration(afterWriteOf duration: Duration, activeKeys: Int) -> Duration {
       min(duration * 10, .milliseconds(10 * activeKeys), .seconds(1))
     }
@@ -115,7 +117,8 @@ extension ControlComponent {
   private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> ReconcilePlan
   {
     if isQuarantined(key, in: index) { return ReconcilePlan(requeueAfter: KeyQuarantine.retryDelay) }
-    // The reconciler would clean up as if the object had been deleted.
+    // Skip an unreadable key. Otherwise the reconciler would clean up as if the object had been
+    // deleted.
     if case .key(let key) = key, view.isUnreadable(key) { return .nothing }
     recordCrashAttribution(key, in: index)
     return runners[index].reconciler.reconcile(key, in: view, context: &context)

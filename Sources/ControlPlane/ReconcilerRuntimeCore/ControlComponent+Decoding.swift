@@ -51,8 +51,8 @@ extension ControlComponent {
     let reason = String(decoding: cause.utf8.prefix(300), as: UTF8.self)
     let fields = [["key", value.key.text], ["reason", reason]]
     if let node = key.reportingNode {
-      // The report is replaced by one without a status, so API objects keep their last valid
-      // status.
+      // Replace the invalid report with one that has no status, so that API objects keep their last
+      // valid status.
       var json = JSONObject()
       json["failure"] = .string("the node's status report is invalid: \(reason)")
       if view[key]?.json != json {
@@ -65,7 +65,8 @@ extension ControlComponent {
     }
     log("unreadable key in the store", fields)
     let empty = StoredObject(value, at: key, json: JSONObject())
-    // Reconcilers derive these keys from API objects, and so overwrite them.
+    // Reconcilers derive these keys from API objects, so they overwrite an empty substitute with
+    // the correct value.
     if case .desiredPod = key { return empty }
     if case .desiredIngress = key { return empty }
     if case .policy = key { return empty }
@@ -91,7 +92,8 @@ extension ControlComponent {
         if ObjectRegistry.ruleCollections.contains(object.key.collection) { return true }
         guard let key = object.objectKey, key.namespace == meta.namespace else { return false }
         if key.kind == .resourceQuota || key.kind == .limitRange { return true }
-        // A pod whose name differs only in the generated suffix may be the one being replaced.
+        // An unreadable pod whose name differs only in the generated suffix may be the pod that the
+        // new one would replace.
         return kind == .pod && key.kind == .pod && meta.controller?.kind != "StatefulSet"
           && key.name.utf8.dropLast(5).elementsEqual(meta.name.utf8.dropLast(5))
       }

@@ -66,7 +66,8 @@ extension ControlComponent {
     switch next {
     case .list(let request): sendStoreCall(.range(request), for: .list(index))
     case .listed(let found):
-      // The list restores the unreadable keys that still exist.
+      // Forget the collection's unreadable keys. Applying the list adds back those that still
+      // exist.
       view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
       applyInformerChanges(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
       // A list omits objects that were created and deleted since the last event, such as a pod that
@@ -124,7 +125,8 @@ extension ControlComponent {
         key.reportingNode == nil || NodeReportDecoder.isValid(key: change.key)
       else {
         let text = String(decoding: change.key.array.prefix(300), as: UTF8.self)
-        // Only the nodes' proxies use WireGuard public keys.
+        // WireGuard public keys are not logged as unrecognized: they are valid, but only the nodes'
+        // proxies use them.
         if change.value != nil, !change.key.hasPrefix(Bytes("/network/wireguard/")) {
           log("ignoring an unrecognized key in the store", [["key", text]])
         }
@@ -156,7 +158,8 @@ extension ControlComponent {
         }
       }
     }
-    // The keys that the unreadable object affected are unknown.
+    // Requeue everything, because it is unknown which work keys the previously unreadable object
+    // affected.
     if hasReplacedUnreadable {
       for reader in readers[index] where runners[reader].isActive { enqueueAllKeys(reader) }
     }

@@ -2,7 +2,8 @@ import Base
 import Informers
 import ReconcilerKit
 
-/// Identifies a key that waits for a usage response or an external call.
+/// Identifies the reconciler and work key that made a usage request or an external call, so that
+/// the response can be delivered to them.
 public struct WaitingPlanTicket: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64

@@ -38,7 +38,7 @@ public struct ControlComponent: Core, Sendable {
     /// Whether writes pass through the cluster's admission webhooks and policies; see
     /// `ObjectRegistry`.
     public var hasAdmissionRules = false
-    /// Receives the reconciler and key that are being processed.
+    /// Records the reconciler and key that are being processed, for the log if the process crashes.
     public var crashContext: CrashContext?
     /// The crashes of earlier processes, oldest first.
     public var crashes: [CrashRecord] = []
@@ -331,7 +331,7 @@ public struct ControlComponent: Core, Sendable {
     for index in runners.indices {
       if let at = runners[index].election?.nextDeadline { due.append(at) }
       if let at = runners[index].queue.nextDue { due.append(at) }
-      // Keys that this step left for the next one.
+      // Wake up immediately if this step left keys in the queue.
       if runners[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
     }
     if runners.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }

@@ -49,7 +49,8 @@ struct ReconcilerRunner: Sendable {
   var name: String { reconciler.name }
   var electsLeader: Bool { reconciler.electsLeader }
 
-  /// The registry adds the version of each kind, and the subresource.
+  /// The field manager for the reconciler's writes. The registry fills in the API version and the
+  /// subresource for each write.
   var fieldManager: FieldManager {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
@@ -62,8 +63,8 @@ struct ReconcilerRunner: Sendable {
     queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
   }
 
-  // Each step calls these two methods for every reconciler. They mutate in place, because access
-  // from outside would copy the whole value.
+  // The next two methods are called for every reconciler in each step. They mutate the runner in
+  // place, because access from outside would copy the whole value.
 
   /// Removes and returns the next key, or nil if there is none or `mayPlan` is false.
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {

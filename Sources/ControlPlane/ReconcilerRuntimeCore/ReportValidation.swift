@@ -40,7 +40,8 @@ enum NodeReportDecoder {
     }
     if case .actualPod = key {
       try decodeObjectFields(&report, as: .pod)
-      // A bad manifest only prevents the mirror pod, whose creation checks the types.
+      // An invalid static pod manifest does not invalidate the report. It only prevents the
+      // creation of the mirror pod, which checks the types.
       if let manifest = report["staticPod"]?.object, let type = Schema.kubernetes.type(of: .pod) {
         report["staticPod"] = .object(type.roundTripped(SchemaValidator.pruned(manifest, type: type)))
       }

@@ -56,8 +56,8 @@ extension StoredObject {
     }
   }
 
-  /// Longer values mostly consist of one long string, so they save little memory and are slow to
-  /// parse again.
+  /// The size limit for values that are retained only as text. Longer values mostly consist of one
+  /// long string, so they would save little memory and be slow to parse again.
   private static let textBytesMax = 2048
 
   private static func shouldKeepAsText(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
@@ -90,7 +90,8 @@ extension StoredObject {
     }
     guard let object = value.object else { throw .notAnObject }
     if case .object(let key) = key {
-      // Such a value would count as a different object, and its dependents or volume be deleted.
+      // A value with the wrong name, or a claim without a uid, would be treated as a different
+      // object, which would cause its dependents or its volume to be deleted.
       let metadata = object["metadata"]
       guard metadata?["name"] == .string(key.name),
         key.kind != .persistentVolumeClaim || metadata?["uid"]?.string != nil

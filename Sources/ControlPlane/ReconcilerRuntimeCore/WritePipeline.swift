@@ -37,9 +37,11 @@ public struct WritePipeline: Sendable {
     var roundTrips = 0
   }
 
-  /// Other processes cannot update a key while a chain continues, so it ends after this many.
+  /// The maximum number of round trips in one chain. It is limited because other processes cannot
+  /// update the key while a chain continues.
   private static let roundTripsMax = 16
-  /// Compared values must not push a request over the store's size limit.
+  /// The maximum size of a rebased request. The values that rebasing adds to the compares must not
+  /// push it over the store's size limit.
   private static let requestBytesMax = 1 << 20
 
   private var chains: [StoreKey: UpdateChain] = [:]

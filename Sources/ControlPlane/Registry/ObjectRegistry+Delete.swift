@@ -20,7 +20,8 @@ extension ObjectRegistry {
         key.kind, name: key.name,
         reason: "this is a system priority class and cannot be deleted")
     }
-    // Evictions and reconcilers, which have a field manager, must be able to replace any pod.
+    // Deletion protection does not apply when an eviction or a reconciler deletes a pod, because
+    // they must be able to replace any pod. Reconcilers are recognized by their field manager.
     if key.kind != .pod || options.disruption == nil && context.manager == nil {
       try DeletionProtection.checkDeletionAllowed(old, at: key, in: view)
     }
@@ -75,7 +76,7 @@ extension ObjectRegistry {
       return
     }
     let before = min(max(old.meta.deletionGraceSeconds ?? 0, 0), graceSecondsMax)
-    // Without an explicit grace period, that of the first DELETE remains.
+    // Without an explicit grace period, the grace period of the first DELETE still applies.
     let isForced = options.gracePeriodSeconds != nil || requested == 0
     guard isForced, requested < before else { return }
     object.metadata.deletionTimestamp = deletion.adding(seconds: -before).adding(seconds: requested)
@@ -93,7 +94,7 @@ extension ObjectRegistry {
     return requested < 0 ? 1 : min(requested, graceSecondsMax)
   }
 
-  /// Ten years, so that deletion timestamps remain representable.
+  /// The maximum grace period: ten years, so that deletion timestamps remain representable.
   private static let graceSecondsMax: Int64 = 10 * 366 * 86_400
 
   private static let foreground = "foregroundDeletion"

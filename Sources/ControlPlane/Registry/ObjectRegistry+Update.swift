@@ -270,8 +270,9 @@ extension ObjectRegistry {
     }
   }
 
-  /// A namespace's `spec.finalizers` can only be updated while it is terminating. Kubernetes has a
-  /// subresource for this (namespaces/finalize), which only the namespace controller calls.
+  /// Restores a namespace's `spec.finalizers`, which can only be updated while it is terminating.
+  /// Kubernetes has a subresource for this (namespaces/finalize), which only the namespace
+  /// controller calls.
   private static func restoreReadOnlyFields(
     of old: JSONObject, _ kind: Kind, in object: inout JSONObject
   ) {

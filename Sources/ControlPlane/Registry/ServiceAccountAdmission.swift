@@ -82,8 +82,8 @@ enum ServiceAccountAdmission {
     let existing = spec.volumes.map(\.name).first { $0.hasPrefix(volumePrefix) }
     var name = existing ?? ObjectNames.generateName(volumePrefix, &random)
     if existing == nil, let controller {
-      // With the same name, the pods of a controller have identical containers, which caches can
-      // share.
+      // Derive the volume name from the controller, so that its pods have identical containers,
+      // which caches can share.
       var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
       name = ObjectNames.generateName(volumePrefix, &seeded)
     }

@@ -65,7 +65,8 @@ public enum TransactionValidator {
     of value: Bytes, at key: StoreKey, in view: ClusterView
   ) throws(Rejection) {
     if case .record = key { return }
-    // A text with an outline is valid and shallow, and the outline is much cheaper than parsing.
+    // Text that `JSONOutline` accepts is valid and not deeply nested, and this check is much
+    // cheaper than parsing.
     if value.isEmpty || JSONMemberOffsets(value) != nil { return }
     var options = JSONOptions()
     if case .object(let object) = key {

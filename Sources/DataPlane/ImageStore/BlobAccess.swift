@@ -24,7 +24,8 @@ struct BlobReusePolicy {
   private var stem: String { directory.partial + "/" + digest.hex }
   private var repository: String { ContentDigest(of: Bytes(route.name.repository)).hex }
 
-  /// The file for the download. Only the same repository can resume a download that used a secret.
+  /// The path of the partial download. A download that used a pull secret can only be resumed for
+  /// the same repository.
   var draftPath: String { route.secret == nil ? stem : stem + "-" + repository }
 
   /// Whether the blob is cached and this pull may use it.

@@ -30,7 +30,7 @@ struct HostImageFileTree {
     }
     insert(.directory(mode: 0o1777), at: "tmp")
     insert(.link(to: "../run"), at: "var/run")
-    // All programs share one directory, so each is also found at its host path.
+    // All programs are in `usr/bin`, so this link makes each available at its host path too.
     insert(.link(to: "bin"), at: "usr/sbin")
     let users = Self.accounts.map { "\($0):x:\($1):\($1)::\($1 == 0 ? "/root" : "/"):/bin/sh\n" }
     insert(.text(users.joined()), at: "etc/passwd")

@@ -16,7 +16,8 @@ public final class ImageService {
   /// A separate pool, so that the lookup of a local image never waits for a pull.
   private let lookupPool: WorkerPool
   private let pullPool: WorkerPool
-  /// Has one thread, so a garbage collection finishes only after all earlier ones.
+  /// The pool for garbage collection. It has one thread, so a collection finishes only after all
+  /// earlier ones.
   private let garbageCollectionPool: WorkerPool
   /// The pulls in progress. Requests with the same normalized name and secrets share one pull.
   private var pulls: [PullKey: [ImageRequester]] = [:]

@@ -28,7 +28,7 @@ final class LayerPathResolver {
   /// Creates a missing directory. `isWhiteout` is true if a whiteout exists at that path.
   typealias Create = (RawDirectoryEntry, TarPath, _ isWhiteout: Bool) throws -> Void
 
-  /// ELOOP.
+  /// The error ELOOP, which is returned if a path contains a symbolic link.
   private static let symbolicLinkFound = Errno(rawValue: 40)
   /// The maximum number of symbolic links that Linux follows in one path.
   private static let linksMax = 40

@@ -15,9 +15,10 @@ final class LayerUnpacker {
   private var fileOffset: UInt64 = 0
   /// The most recently resolved directory. Consecutive entries usually have the same parent.
   private var cached: (path: TarPath, directory: LayerPathResolver.OpenLayerDirectory)?
-  /// The keys of these two dictionaries contain no symbolic links.
+  /// The properties of each directory. The paths here and in `times` contain no symbolic links.
   private var properties: [TarPath: LayerDirectories.DirectoryProperties] = [:]
-  /// Creating an entry changes the time of its directory, so `finish` sets these times.
+  /// The modification time of each directory. `finish` sets these, because creating an entry
+  /// changes the time of its directory.
   private var times: [TarPath: Duration] = [:]
   private var directoryBytes = 0
 

@@ -10,7 +10,8 @@ public final class RegistryConnections: Sendable {
   private let timeout: Duration
   private let trust: TrustSource
   private let idle = Guarded<[(origin: String, connection: BlockingHTTPConnection)]>([])
-  /// Cached, because loading the system's CA certificates takes longer than fetching a small layer.
+  /// The TLS contexts, cached because loading the system's CA certificates takes longer than
+  /// fetching a small layer.
   private let contexts = Guarded<[RegistrySettings.TLSOptions?: TLSContext]>([:])
 
   private enum TrustSource {
@@ -25,7 +26,8 @@ public final class RegistryConnections: Sendable {
     public let connection: BlockingHTTPConnection
   }
 
-  /// Limits the pool, because redirects can point to any number of hosts.
+  /// The maximum number of idle connections. It is limited because redirects can point to any
+  /// number of hosts.
   private static let idleCountMax = 16
 
   init(to endpoint: RegistryEndpoint, settings: RegistrySettings) {

@@ -5,7 +5,8 @@ import JSON
 public struct ImageCatalog: Equatable, Sendable {
   public private(set) var images: [StoredImage] = []
 
-  /// The limit for one image. Without it, rotated secrets would accumulate.
+  /// The maximum number of pull secret fingerprints for one image. Without a limit, rotated secrets
+  /// would accumulate.
   private static let fingerprintsMax = 64
   private static let format: JSONValue = 1
 

@@ -13,7 +13,8 @@ public struct LocalImage: Hashable, Sendable {
   public var command: [String] = []
   /// The environment variables, each as `NAME=value`.
   public var environment: [String] = []
-  /// These three fields are empty if the image does not specify them.
+  /// The working directory. This, `user` and `stopSignal` are empty if the image does not specify
+  /// them.
   public var workingDirectory = ""
   public var user = ""
   public var stopSignal = ""

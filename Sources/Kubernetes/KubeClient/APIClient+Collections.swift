@@ -15,7 +15,7 @@ extension APIClient {
       let page = try JSONValue(response: response.body, status: Int(response.status.rawValue))
       objects += page["items"]?.array ?? []
       guard let next = page["metadata"]?["continue"]?.string, !next.isEmpty else { return objects }
-      // The token is URL-safe Base64.
+      // The token needs no escaping, because it is URL-safe Base64.
       target = "\(paged)&continue=\(next)"
     }
   }

@@ -14,7 +14,7 @@ public struct CollectionFollower: Sendable {
   /// The buffered body: a list, an error response, or a partial line of a watch.
   private var unread = ByteBuffer()
 
-  /// The server ends a watch after this time, so that a dead connection is noticed.
+  /// The timeout after which the server ends a watch, so that a dead connection is noticed.
   public static let watchSeconds = 120
 
   /// The path may have a query, such as a label selector.
@@ -65,7 +65,8 @@ public struct CollectionFollower: Sendable {
 
   public mutating func handleFailure(_ failure: APIFailure, into changes: inout [CollectionChange]) {
     failures += 1
-    // The kind was removed, the version was compacted, or a restored store has not reached it.
+    // Relist if the kind was removed (404), the version was compacted (410), or a restored store
+    // has not reached the version (504).
     if [404, 410, 504].contains(failure.status) { version = nil }
     if failure.status != 410 { changes.append(.interrupted(failure)) }
   }

@@ -95,8 +95,8 @@ extension Kind: Hashable, Comparable {
   }
 }
 
-/// The kinds that the code refers to by name. Each is a row of `schema/resources.txt` that is
-/// marked as kept.
+/// The kinds that the code refers to by name. Each is a row of `schema/resources.txt` with the flag
+/// `kept`, which means that Keelson stores it.
 extension Kind {
   public static let namespace = requiredStoredKind("namespaces")
   public static let node = requiredStoredKind("nodes")

@@ -201,7 +201,8 @@ public enum KeyCollection: Hashable, Sendable {
   case objects(Kind)
   /// `/registry/<group>/`: the objects of all custom kinds of one group
   case group(String)
-  /// Every defined `group`, including those that are defined while the reconciler runs.
+  /// The objects of every custom group, including groups that are defined while the reconciler
+  /// runs.
   case customObjects
   /// `/nodes/`: the desired and actual state of nodes
   case nodes

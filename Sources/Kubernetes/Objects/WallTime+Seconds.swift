@@ -1,7 +1,7 @@
 public import Base
 
 extension WallTime {
-  /// Clamped to 64 bits.
+  /// Returns the time plus a number of seconds, clamped to the 64-bit range.
   public func adding(seconds: Int64) -> WallTime {
     let (product, overflow) = seconds.multipliedReportingOverflow(by: 1000)
     let (sum, sumOverflow) = milliseconds.addingReportingOverflow(product)

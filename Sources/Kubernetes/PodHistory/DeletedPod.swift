@@ -117,7 +117,8 @@ public struct DeletedPod: Equatable, Sendable {
     events = (new + events).sorted { $0.lastSeen < $1.lastSeen }
   }
 
-  /// Distinguishes a CronJob's suffix from a date such as 20260131, which as minutes is many years
+  /// Whether a time in minutes since 1970 is within a year of the pod's deletion. This
+  /// distinguishes a CronJob's suffix from a date such as 20260131, which as minutes is many years
   /// in the past.
   private func isRecent(minute: Int64) -> Bool {
     let (last, year) = (deletedAt.milliseconds / 60_000, Int64(366 * 24 * 60))

@@ -26,7 +26,8 @@ public enum CryptoError: Error, Hashable, Sendable {
 
 /// The reason that a TLS session failed.
 public enum TLSError: Error, Hashable, Sendable {
-  /// The peer's certificate is not trusted: X509_V_ERR number and OpenSSL's reason.
+  /// The peer's certificate is not trusted. `code` is the X509_V_ERR number, and `reason` is
+  /// OpenSSL's message.
   case certificateRejected(code: Int, reason: String)
   /// A client did not present a required certificate.
   case noPeerCertificate
@@ -48,7 +49,7 @@ func popOpenSSLError() -> String {
   }
   let end = buffer.firstIndex(of: 0) ?? buffer.count
   let text = String(decoding: buffer[..<end].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
-  // error:0A000086:SSL routines::certificate verify failed
+  // The text has the form `error:0A000086:SSL routines::certificate verify failed`.
   guard let colon = text.lastIndex(of: ":") else { return text }
   return String(text[text.index(after: colon)...])
 }

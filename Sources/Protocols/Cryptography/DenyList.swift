@@ -9,7 +9,7 @@ internal import JSON
 public struct DenyList: Hashable, Sendable {
   /// Certificates that have one of these DNS names are rejected.
   public var hostNames: [String] = []
-  /// By CN, the latest `notBefore` with which a certificate is rejected. This applies only to
+  /// For each common name, the latest `notBefore` time that is rejected. This applies only to
   /// certificates that have no DNS name in `domain`.
   public var commonNames: [String: WallTime] = [:]
 

@@ -3,9 +3,10 @@ internal import COpenSSL
 
 /// Hash functions.
 public enum DigestAlgorithm: Sendable {
-  /// 16 bytes; for the `Content-MD5` header of S3, not for trust.
+  /// A 16-byte hash for the `Content-MD5` header of S3. It must not be used for security.
   case md5
-  /// 20 bytes; for WebSocket handshakes and etcd's member identifiers, not for trust.
+  /// A 20-byte hash for WebSocket handshakes and etcd's member identifiers. It must not be used for
+  /// security.
   case sha1
   /// 32 bytes.
   case sha256

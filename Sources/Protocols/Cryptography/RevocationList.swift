@@ -26,7 +26,8 @@ internal import COpenSSL
     while let list = unsafe PEM_read_bio_X509_CRL(file, nil, copenssl_refuse_password, nil) {
       lists.append(unsafe RevocationList(owning: list))
     }
-    // Any other reason means a corrupt block, which may have revoked a certificate.
+    // `PEM_R_NO_START_LINE` marks the end of the file. Any other error means a corrupt block, which
+    // cannot be skipped because it may revoke a certificate.
     if ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE, !lists.isEmpty { return lists }
     unsafe BIO_ctrl(file, BIO_CTRL_RESET, 0, nil)
     guard let list = unsafe d2i_X509_CRL_bio(file, nil) else {

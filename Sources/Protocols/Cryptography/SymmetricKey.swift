@@ -49,7 +49,8 @@ public struct SymmetricKey: EncryptionKey {
     return Bytes(joining: [salt, body, Bytes(tag)])
   }
 
-  /// Returns nil unless this key has sealed exactly these bytes for this context.
+  /// Decrypts a message. Returns nil unless `seal` produced exactly these bytes with this key and
+  /// context.
   public func open(_ sealed: Bytes, context: Bytes) -> Bytes? {
     let end = sealed.count - Self.tagBytes
     guard end >= Self.saltBytes, end <= Int32.max else { return nil }

@@ -15,7 +15,8 @@ public struct TLSCredentials: Hashable, Sendable {
   /// The suffix of a new certificate's name during a renewal: `a.next.crt` replaces `a.crt`.
   public static let pendingSuffix = ".next"
 
-  /// The same key with the renewed certificate that has not been renamed into place yet.
+  /// The credentials with the same key and the renewed certificate, which has not been renamed to
+  /// its final name yet.
   fileprivate var pending: TLSCredentials? {
     certificateFile.removingSuffix(".crt").map {
       Self(certificateFile: $0 + Self.pendingSuffix + ".crt", privateKeyFile: privateKeyFile)
@@ -134,8 +135,9 @@ public final class TLSContext: Sendable {
     loaded = Mutex(try Self.load(settings))
   }
 
-  /// Reads the files, which a renewal may replace at the same time. It renames the key first and
-  /// the pending certificate second, so a new key matches one of the two certificates.
+  /// Reads the files, which a certificate renewal may be replacing. A renewal renames the key first
+  /// and the pending certificate second, so a new key matches either the current or the pending
+  /// certificate.
   private static func load(_ settings: TLSSettings) throws(CryptoError) -> LoadedContext {
     let before = stamps(of: settings)
     do {
@@ -177,7 +179,8 @@ public final class TLSContext: Sendable {
       let stamp = Self.stamp(of: path)
     else { return nil }
     return denied.withLock { denied in
-      // Reading may have failed for a temporary reason, such as a lack of file descriptors.
+      // An invalid list is read again, because the failure may have been temporary, such as a lack
+      // of file descriptors.
       if denied.stamp != stamp || denied.list == nil {
         denied = (stamp, DenyList(file: path), denied.version + 1)
       }
@@ -338,7 +341,7 @@ public final class TLSContext: Sendable {
     let memory = unsafe copenssl_allocate(list.count + 2)
     guard let memory = unsafe memory else { preconditionFailure("out of memory") }
     let bytes = [UInt8(list.count >> 8), UInt8(list.count & 0xFF)] + list
-    // Safety: exactly as many bytes as were allocated.
+    // Safety: the copy writes exactly as many bytes as were allocated.
     unsafe UnsafeMutableRawBufferPointer(start: memory, count: bytes.count).copyBytes(from: bytes)
     return unsafe memory
   }

@@ -3,7 +3,8 @@ internal import COpenSSL
 
 /// The password hashes of crypt(3) and htpasswd: bcrypt, MD5-crypt and SHA-crypt.
 public enum UnixCrypt {
-  /// The limit of libxcrypt. The time that SHA-crypt takes grows with the password's length.
+  /// The maximum password length, as in libxcrypt. The time that SHA-crypt takes grows with the
+  /// password's length.
   private static let passwordBytesMax = 511
   private static let alphabet = Array(
     "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz".utf8)
@@ -38,7 +39,7 @@ public enum UnixCrypt {
       groups: [[0, 6, 12], [1, 7, 13], [2, 8, 14], [3, 9, 15], [4, 10, 5], [11]])
   }
 
-  /// Drepper, "Unix crypt using SHA-256 and SHA-512", 2007.
+  /// Computes a SHA-crypt hash (Drepper, "Unix crypt using SHA-256 and SHA-512", 2007).
   private static func shaCrypt(
     _ algorithm: DigestAlgorithm, _ password: Bytes, _ salt: Bytes, _ rounds: Int
   ) -> [UInt8] {

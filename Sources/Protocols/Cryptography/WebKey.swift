@@ -12,9 +12,11 @@ public struct JSONWebKey: Sendable {
   /// The algorithms allowed for this key, regardless of a token's header.
   private let algorithms: [String]
 
-  /// RFC 7518 section 3.3 requires at least 2,048 bits. Much longer keys would take seconds to use.
+  /// The allowed sizes of an RSA modulus. RFC 7518 section 3.3 requires at least 2,048 bits, and
+  /// much longer keys would take seconds to verify a signature.
   private static let modulusBytes = 256...1024
-  /// The identifiers are those of RFC 5480 section 2.1.1 and RFC 8017 appendix C.
+  /// The supported curves by name. The object identifiers are from RFC 5480 section 2.1.1 and RFC
+  /// 8017 appendix C.
   private static let curves: [String: (algorithm: String, count: Int, identifier: [UInt8])] = [
     "P-256": ("ES256", 32, [0x2A, 0x86, 0x48, 0xCE, 0x3D, 0x03, 0x01, 0x07]),
     "P-384": ("ES384", 48, [0x2B, 0x81, 0x04, 0x00, 0x22]),

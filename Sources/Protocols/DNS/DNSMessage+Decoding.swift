@@ -56,7 +56,8 @@ private struct MessageReader {
   let bytes: Bytes
   var offset: Int
 
-  /// A name has at most this many labels, and needs no more than one pointer for each.
+  /// The maximum number of compression pointers in a name. A name has at most 127 labels, and needs
+  /// at most one pointer for each.
   private static let pointersMax = 127
 
   mutating func readUInt16() throws(DNSError) -> UInt16 { try UInt16(readByte()) << 8 | UInt16(readByte()) }

@@ -42,7 +42,8 @@ private struct MessageWriter {
   /// case-sensitive, so that compression preserves case.
   var suffixes: [(octets: ArraySlice<UInt8>, offset: UInt16)] = []
 
-  /// Limits the search. Recurring suffixes are among the first ones written.
+  /// The maximum number of remembered suffixes, which limits the search time. Suffixes that recur
+  /// are usually among the first ones written.
   private static let suffixesMax = 64
   private static let pointerMax = 0x3FFF
 

@@ -2,7 +2,7 @@
 public struct DNSMessage: Hashable, Sendable {
   public var id: UInt16
   public var flags: Flags
-  /// 0...15. A standard query has 0.
+  /// The kind of query, 0...15. A standard query has opcode 0.
   public var opcode: UInt8 = 0
   /// A message has at most one question (RFC 9619).
   public var question: Question?

@@ -4,7 +4,7 @@ import Base
 public struct ResolverConfiguration: Hashable, Sendable {
   public var servers: [String]
   public var searches: [String]
-  /// Each is a name, or `name:value`.
+  /// The resolver options, each in the form `name` or `name:value`.
   public var options: [String]
 
   /// Resolvers ignore entries beyond these limits, or fail.

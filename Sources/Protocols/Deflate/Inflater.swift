@@ -65,7 +65,7 @@ public struct Inflater: Sendable {
         input.commitPosition()
       }
     } catch .truncated where input.uncommittedBytes <= Self.bufferedBytesMax {
-      // Wait for more input.
+      // The input is incomplete, so decoding resumes with the next call.
     } catch {
       let failure = error == .truncated ? .badHeader : error
       state = .failed(failure)

@@ -34,8 +34,8 @@ struct MatchFinder {
     var position = range.lowerBound
     while position < range.upperBound {
       let lengthMax = min(BlockFormat.matchBytesMax, range.upperBound - position)
-      // Inlining this call as an argument of the next would mutate a shared `self` and copy both
-      // tables.
+      // This call is a separate statement. As an argument of `longestMatch`, it would mutate `self`
+      // while `self` is shared, which copies both tables.
       let first = insertIntoChain(position)
       let (length, distance) = longestMatch(at: position, first: first, upTo: lengthMax)
       guard length >= Self.hashedBytes else {

@@ -35,8 +35,8 @@ final class LazyJSONObject: Sendable {
   }
 }
 
-/// Shortcuts for objects that are held as text. Each gives the same result for any other object,
-/// only more slowly.
+/// Fast paths for objects that are stored as text. They return the same results for other objects,
+/// but more slowly.
 extension JSONObject {
   /// An equal object, held as text if possible. Use it for an object that is written many times.
   public var withText: JSONObject {
@@ -73,8 +73,9 @@ extension JSONObject {
 }
 
 extension JSONValue {
-  /// Returns true only if the parser certainly accepts the value's text within `depthMax` levels.
-  /// It is much faster than parsing, and may return false for an unusual value that is valid.
+  /// Returns true only if the parser is certain to accept the value's text with the depth limit
+  /// `depthMax`. This check is much faster than parsing, but may return false for an unusual valid
+  /// value.
   public func isKnownToParse(depthMax: Int) -> Bool {
     switch self {
     case .null, .bool, .string: return true

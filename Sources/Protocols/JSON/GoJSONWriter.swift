@@ -6,12 +6,14 @@ extension JSONValue {
   /// JavaScript special characters escaped.
   public var goJSON: String { inGoOrder.goEscapedText }
 
-  /// The value's text with only Go's escaping applied. Member order and numbers are unchanged.
+  /// The value as JSON text, with characters escaped as in Go. Member order and numbers are
+  /// unchanged.
   public var goEscapedText: String {
     var text = ByteBuffer()
     write(into: &text)
     var escaped = ByteBuffer()
-    // In JSON, these characters occur only inside strings.
+    // The characters that Go escapes occur only inside JSON strings, so the text need not be
+    // parsed.
     var rest = text.take().array[...]
     while let position = rest.firstIndex(where: { Self.mayNeedGoEscape($0) }) {
       escaped.write(Array(rest[..<position]))

@@ -8,7 +8,7 @@ struct InternedStrings: Sendable {
   /// The lengths that are interned. Shorter strings are stored inline in `String`, and longer ones
   /// rarely repeat.
   static let bytes = 16...64
-  /// A power of two.
+  /// The number of cache slots, which must be a power of two.
   private static let countMax = 4096
 
   private var texts: [String] = []

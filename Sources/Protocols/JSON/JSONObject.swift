@@ -176,7 +176,7 @@ extension JSONObject: Hashable {
     }
     let (members, others) = (left.members, right.members)
     guard members.count == others.count else { return false }
-    // Two versions of an object share most of their storage.
+    // Two versions of an object often share their storage, which makes the comparison unnecessary.
     if members.span.isIdentical(to: others.span) { return true }
     for (position, member) in members.enumerated() {
       let other = others[position]
@@ -189,7 +189,7 @@ extension JSONObject: Hashable {
   }
 
   public func hash(into hasher: inout Hasher) {
-    // Independent of the order of the members.
+    // Sort the members, so that the hash does not depend on their order.
     let byName = members.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     hasher.combine(byName)
   }

@@ -87,7 +87,8 @@ private struct MemberOffsetScanner {
     skipSpace()
     if consume(UInt8(ascii: "}")) { return true }
     let first = names.count
-    // One bit for each name so far. Most names set a new bit, and need no comparison.
+    // A Bloom filter of the names read so far. A name whose bit is not set cannot be a duplicate,
+    // so most names need no comparison.
     var seen: UInt64 = 0
     while true {
       let start = position + 1
@@ -165,7 +166,7 @@ private struct MemberOffsetScanner {
       case UInt8(ascii: "\\"):
         guard position + 1 < text.count else { return false }
         switch text[position + 1] {
-        // Not a slash, which needs no escape.
+        // `\/` is not supported, because a slash also has an unescaped encoding.
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "b"), UInt8(ascii: "f"),
           UInt8(ascii: "n"), UInt8(ascii: "r"), UInt8(ascii: "t"):
           position += 2

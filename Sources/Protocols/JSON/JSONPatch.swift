@@ -21,7 +21,8 @@ public struct JSONPatch: Hashable, Sendable {
   public static let copiedBytesMax = 3 << 20
   /// The number of array elements that the insertions and removals of one patch may shift.
   static let shiftsMax = 1 << 26
-  /// A patch with more operations may reorder the members of large objects.
+  /// The maximum number of operations for which member order is preserved. A longer patch may
+  /// reorder the members of large objects.
   private static let orderedOperationsMax = 64
 
   public init(_ operations: [Operation]) {
@@ -80,7 +81,8 @@ private struct PatchBudget {
   var bytes = JSONPatch.copiedBytesMax
   var shifts = JSONPatch.shiftsMax
 
-  /// Checks that `value` may be put at `path`. `isCopy` is false for a value of the patch itself.
+  /// Checks that inserting `value` at `path` stays within the copy and depth limits. `isCopy` is
+  /// false if the value comes from the patch rather than from the document.
   mutating func chargeForInsertion(_ value: JSONValue, at path: JSONPointer, isCopy: Bool)
     throws(JSONPatchFailure)
   {
@@ -152,11 +154,13 @@ extension JSONPatch.Operation {
 }
 
 extension JSONValue {
-  /// RFC 6902 section 4.6: as `==`, but numbers are equal when their values are.
+  /// Compares as `==` does, except that numbers are compared by numeric value (RFC 6902 section
+  /// 4.6).
   fileprivate func isSemanticallySame(as other: JSONValue) -> Bool {
     switch (self, other) {
     case (.number(let left), .number(let right)):
-      // A very long number would be converted again for each operation.
+      // Very long numbers are compared only as text, because converting them for every operation
+      // would be slow.
       left == right
         || (left.text.utf8.count <= 1024 && left.double != nil && left.double == right.double)
     case (.array(let left), .array(let right)):

@@ -69,7 +69,8 @@ extension JSONValue: Hashable {
 
   public func hash(into hasher: inout Hasher) {
     switch self {
-    // Each case has a tag. Otherwise a client could build any number of values that collide.
+    // Hash a distinct tag for each case. Otherwise a client could build any number of values with
+    // the same hash.
     case .null: hasher.combine(0)
     case .bool(let flag): hasher.combine(flag ? 1 : 2)
     case .number(let number):

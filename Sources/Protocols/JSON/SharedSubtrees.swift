@@ -10,7 +10,8 @@ public struct SharedSubtrees: Sendable {
   /// The range of text lengths, in bytes, for which a lookup is worthwhile.
   static let bytes = 24...32768
   private static let slackBytes = 128 << 10
-  /// Subtrees of at least this length are found by their first bytes.
+  /// The length of the prefix that is hashed to index `recent`. Shorter subtrees are not indexed
+  /// there.
   private static let prefixBytes = 128
   private static let recentCount = 2048
 
@@ -21,7 +22,7 @@ public struct SharedSubtrees: Sendable {
   private var recent: [UInt32] = []
   /// Unused entries are removed when this many more bytes have been added.
   private var bytesUntilSweep = Self.slackBytes
-  /// Nil if nothing is shared.
+  /// The table of interned strings, or nil if sharing is disabled.
   private var texts: InternedStrings?
 
   /// Shares the subtrees below members with these names, at any depth.
@@ -45,8 +46,8 @@ public struct SharedSubtrees: Sendable {
     return false
   }
 
-  /// Returns a recently read compact subtree with which the text begins. No object's text is a
-  /// prefix of another's, so the caller need not search for its end.
+  /// Returns the recently read compact subtree that is a prefix of `text`, if any. No object's text
+  /// is a prefix of another's, so the caller need not find the end of the object first.
   func recentObject(atStartOf text: Bytes) -> LazyJSONObject? {
     guard !recent.isEmpty, let slot = Self.recentSlotIndex(of: text), let object = objects[recent[slot]],
       object.isCompact, text.hasPrefix(object.text)
@@ -76,7 +77,8 @@ public struct SharedSubtrees: Sendable {
   private mutating func removeUnused() {
     var unused: [UInt32] = []
     var usedBytes = 0
-    // `indices` would hold a second reference to the dictionary's storage.
+    // Iterating over `indices` would hold a second reference to the dictionary's storage, so a
+    // removal would copy it.
     var index = objects.startIndex
     while index != objects.endIndex {
       if isKnownUniquelyReferenced(&objects.values[index]) {

@@ -4,7 +4,8 @@ public import Base
 public struct ProtobufField: Hashable, Sendable {
   /// 1...2^29 - 1.
   public let number: UInt32
-  /// 0 varint, 1 eight bytes, 2 length-prefixed, 3 and 4 group, 5 four bytes.
+  /// The wire type: 0 for a varint, 1 for eight bytes, 2 for length-prefixed data, 3 and 4 for the
+  /// start and end of a group, and 5 for four bytes.
   public let wireType: UInt8
 
   @inlinable

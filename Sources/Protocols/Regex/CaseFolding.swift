@@ -10,7 +10,7 @@ enum CaseFolding {
   private static func asciiVariants(of scalar: UInt32) -> [UInt32] {
     let lower = scalar | 0x20
     guard (0x61...0x7A).contains(lower) else { return [scalar] }
-    // The Kelvin sign and the long s.
+    // The Kelvin sign (U+212A) is a case variant of `k`, and the long s (U+017F) is one of `s`.
     let nonASCIIVariants: [UInt32] = lower == 0x6B ? [0x212A] : lower == 0x73 ? [0x17F] : []
     return [lower, lower - 0x20] + nonASCIIVariants
   }
@@ -29,7 +29,7 @@ enum CaseFolding {
     func singleScalar(_ text: String) -> Unicode.Scalar? {
       text.unicodeScalars.count == 1 ? text.unicodeScalars.first : nil
     }
-    // The dotless i is an I only in Turkish.
+    // The dotless i (U+0131) is a case variant of `I` only in Turkish, so it is not folded.
     guard let scalar = Unicode.Scalar(value), value != 0x131 else { return value }
     let upper = singleScalar(scalar.properties.uppercaseMapping) ?? scalar
     return (singleScalar(upper.properties.lowercaseMapping) ?? upper).value

@@ -9,7 +9,8 @@ final class CharacterClass: Sendable {
     var category: String?
     var isNegated = false
 
-    /// Cases are folded before a part is negated, so that `(?i)\W` matches no letter.
+    /// Returns whether the part matches a character, given all its case variants. Case folding is
+    /// applied before negation, so that `(?i)\W` matches no letter.
     fileprivate func contains(anyOf scalars: [UInt32]) -> Bool {
       isNegated
         != scalars.contains { scalar in

@@ -27,7 +27,7 @@ public struct Pattern: Sendable {
   /// the search aborts and its result is meaningless.
   public func matches(in text: Bytes, budget: inout Int) -> Bool {
     var search = RegexSearch<NoCaptures>(program, in: text)
-    // Preparing a search clears one word for each instruction.
+    // Subtract the setup cost of the search, which clears one word for each instruction.
     search.budget = budget - size / 16
     defer { budget = search.budget }
     return search.find(from: 0, acceptsAnyMatch: true) != nil

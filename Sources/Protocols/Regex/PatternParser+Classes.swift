@@ -101,7 +101,8 @@ extension PatternParser {
     switch letter {
     case "0"..."7":
       position -= 1
-      // A single digit would be a backreference.
+      // An octal escape that does not start with 0 needs at least two digits, because a single
+      // digit would be a backreference.
       value = parseDigits(radix: 8, count: letter == "0" ? 1...3 : 2...3)
       position = max(position, start + 2)
     case "x" where consume("{"):

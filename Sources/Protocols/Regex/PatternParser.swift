@@ -134,8 +134,8 @@ struct PatternParser {
     return Int(sourceText(digits.indices)) ?? .max
   }
 
-  /// Parses the operands of a possible repetition operator. A flag group yields none, and `\Q...\E`
-  /// yields one per character.
+  /// Parses the next item to which a repetition operator can apply. Returns no expression for a
+  /// flag group such as `(?i)`, and one per character for `\Q...\E`.
   private mutating func parseAtoms() throws(PatternError) -> [CountedExpression] {
     if next == "(" { return try parseGroup().map { [$0] } ?? [] }
     if consume("\\Q") {

@@ -3,8 +3,8 @@ public import Linux
 
 /// Delivers directory changes as events on a loop.
 ///
-/// Linux allows 128 inotify instances per user by default. If none is available, it reports twice a
-/// second that anything may have changed.
+/// Linux allows 128 inotify instances per user by default. If none is available, this source
+/// instead reports twice a second that anything may have changed.
 public final class DirectoryWatchSource: EventSource {
   private let loop: EventLoop
   private let watch: DirectoryWatch?

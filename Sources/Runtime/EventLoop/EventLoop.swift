@@ -7,8 +7,8 @@ public protocol EventSource: AnyObject {
   func handleReadiness(_ readiness: Epoll.Readiness)
 }
 
-/// Wraps a closure. Stored directly in an array or an optional, it would be wrapped in a second
-/// closure.
+/// A closure wrapped in a struct. The compiler would add a second closure around a closure that is
+/// stored directly in an array or an optional.
 struct ClosureBox {
   let run: () -> Void
 }
@@ -75,7 +75,8 @@ struct ClosureBox {
     epoll = try Epoll()
     now = Machine.now()
     unsafe readBuffer = .allocate(byteCount: IterationLimits.readBytes, alignment: 64)
-    // Each signal is an edge, so no system call has to reset the 64-bit counter.
+    // In edge-triggered mode, every write to the eventfd is reported, so no system call is needed
+    // to reset its 64-bit counter.
     try epoll.add(waker.rawValue, [.readable, .edgeTriggered], data: UInt64.max)
   }
 

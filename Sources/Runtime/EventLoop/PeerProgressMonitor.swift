@@ -22,7 +22,8 @@ public struct PeerProgressMonitor: Hashable, Sendable {
     }
 
     init(acceptedByKernel: UInt64, _ queue: OutputQueueSize) {
-      // The stream's end counts as a byte in the kernel's queue.
+      // The kernel's queue counts the FIN as one byte, so it can exceed the number of bytes
+      // written.
       let unacknowledged = min(acceptedByKernel, UInt64(queue.unacknowledged))
       acknowledgedCount = acceptedByKernel - unacknowledged
       inFlightCount = max(0, queue.unacknowledged - queue.unsent)
@@ -37,8 +38,8 @@ public struct PeerProgressMonitor: Hashable, Sendable {
   /// The timeout for in-flight bytes. A live host responds within a round trip, even if its window
   /// is full.
   public static let ackTimeout = Duration.seconds(20)
-  /// The timeout for a reader whose host responds. Its window opens in steps of up to a sixteenth
-  /// of its buffer.
+  /// The timeout for a peer that is not reading although its host responds. It is long because a
+  /// TCP receive window reopens in steps of up to a sixteenth of the receive buffer.
   public static let readTimeout = Duration.seconds(60)
 
   /// Starts monitoring. If `progress` is nil, previously acknowledged bytes count as progress at

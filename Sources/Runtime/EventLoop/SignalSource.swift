@@ -94,7 +94,8 @@ public final class ReadSource: EventSource {
 
   public func handleReadiness(_ readiness: Epoll.Readiness) { _ = readOnce() }
 
-  /// Reads up to the capacity of a pipe, without waiting for the loop.
+  /// Reads the available data immediately, up to the capacity of a pipe, without waiting for a
+  /// readiness event.
   public func readAvailable() {
     for _ in 0..<5 where isRegistered { guard readOnce() else { return } }
   }

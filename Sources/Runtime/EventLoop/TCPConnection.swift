@@ -22,7 +22,8 @@ public protocol TCPConnectionDelegate: AnyObject {
   func peerClosed(_ connection: TCPConnection)
   /// Unsent output exceeded the high watermark, or fell back to the low watermark.
   func congestionChanged(_ connection: TCPConnection)
-  /// Called once, last, and never from within a call to the connection.
+  /// The connection was closed. This is the last event. It is delivered exactly once, and never
+  /// from within a call to the connection.
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason)
 }
 
@@ -316,7 +317,8 @@ public final class TCPConnection: EventSource {
     if interest.contains(.readable) && !readiness.isDisjoint(with: [.readable, .hungUp]) {
       readAvailableInput()
     } else if readiness.contains(.hungUp) {
-      // Both directions are closed and nothing is reading, so epoll would report this forever.
+      // Both directions are closed and reading is disabled, so epoll would report the hang-up
+      // indefinitely.
       return finishClosing(shutdownState == .sent ? .peer : .failed(.connectionReset))
     }
     if readiness.contains(.writable) { flush() }

@@ -19,8 +19,9 @@ public final class TCPListener: EventSource {
   /// Called for each connection that is closed for lack of descriptors.
   public var onRejection: () -> Void = {}
 
-  /// The order in which listeners stop accepting. The raw value is the number of quarters of the
-  /// reserved descriptors that a listener leaves unused.
+  /// The priority of a listener when file descriptors run low. The raw value is the number of
+  /// quarters of the reserved descriptors that the listener may not use, so listeners with higher
+  /// values stop accepting first.
   public enum Priority: UInt64, Sendable {
     case client = 4
     case health = 3
@@ -28,7 +29,8 @@ public final class TCPListener: EventSource {
   }
 
   private enum AcceptLimits {
-    /// Descriptors reserved from clients: an eighth of the limit or this many, but at most half.
+    /// The minimum number of descriptors that client connections may not use. The reserve is the
+    /// greater of this and an eighth of the process limit, but at most half of the limit.
     static let reservedMin: UInt64 = 256
     /// The maximum connections accepted per loop iteration, so that a flood cannot starve others.
     static let acceptsPerIteration = 64
@@ -46,8 +48,9 @@ public final class TCPListener: EventSource {
     try self.init(socket, at: address.host, loop: loop, accept: accept)
   }
 
-  /// Accepts from a socket that is already listening. `host` is the requested address, since a
-  /// wildcard of one family represents both.
+  /// Accepts connections from a socket that is already listening. `host` is the address to report.
+  /// It is passed separately because a wildcard socket of one address family may serve both
+  /// families.
   public init(
     _ socket: consuming Socket, at host: SocketHost, loop: EventLoop,
     accept: @escaping (consuming Socket, SocketAddress) -> Void
@@ -77,7 +80,8 @@ public final class TCPListener: EventSource {
         guard let accepted = try socket.accept() else { return }
         let peer = accepted.peer
         let connection = accepted.takeSocket()
-        // The kernel assigns the lowest free number, so all lower ones are in use.
+        // The kernel assigns the lowest free descriptor number, so the number shows how many
+        // descriptors are in use.
         if connection.rawValue < descriptorsMax { accept(connection, peer) } else { onRejection() }
       } catch .tooManyOpenFiles, .tooManyOpenFilesInSystem, .outOfMemory {
         // Readiness is level-triggered, so without a pause the loop would spin.
@@ -89,7 +93,8 @@ public final class TCPListener: EventSource {
     }
   }
 
-  /// Reads the limit each time, since prlimit(1) can change it.
+  /// Returns the lowest descriptor number that this listener rejects. The process limit is read
+  /// each time, since prlimit(1) can change it.
   private func descriptorsMax() -> Int32 {
     guard let limit = try? Machine.openFilesLimit().soft else { return .max }
     let reserved = min(limit / 2, max(limit / 8, AcceptLimits.reservedMin))

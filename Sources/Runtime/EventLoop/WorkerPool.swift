@@ -60,7 +60,8 @@ public final class WorkerPool: @unchecked Sendable {
         }
       }
     } catch {
-      // The running threads share the work. Without any, it would never run.
+      // If the thread cannot start, the existing threads run the work. Trap if there are none,
+      // because the work would never run.
       let remaining = queue.withLock { queue in
         queue.threadCount -= 1
         return queue.threadCount
@@ -95,8 +96,8 @@ extension EventLoop {
     }
   }
 
-  /// Runs `start` on this loop, and blocks the calling worker until `start` has called its
-  /// argument with the result.
+  /// Runs `start` on this loop and blocks the calling worker thread. `start` receives a callback,
+  /// and this method returns the value that is passed to that callback.
   public func wait<Value: Sendable>(
     for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void
   ) throws(Errno) -> Value {

@@ -25,7 +25,7 @@ public protocol ChannelDelegate: AnyObject {
   func peerClosed(_ channel: Channel)
   /// `isCongested` changed.
   func congestionChanged(_ channel: Channel)
-  /// Called once, last.
+  /// The channel was closed. This is the last event, and it is delivered exactly once.
   func closed(_ channel: Channel, because reason: ChannelCloseReason)
 }
 
@@ -114,7 +114,7 @@ public class Channel {
     } catch {
       throw .system(error)
     }
-    // Deferred, so that the caller has the channel before `opened` is called.
+    // Deferred, so that the initializer returns before `opened` is called.
     loop.submitLocally { [self] in transportOpened() }
   }
 

@@ -8,7 +8,8 @@ public final class ChannelRelay: ChannelDelegate {
   private var channels: [Channel] = []
   private let onEnd: () -> Void
 
-  /// A command may read its input long after its client has disconnected.
+  /// How long to keep delivering output to one channel after the other has closed. It is long
+  /// because a command may read its input long after its client has disconnected.
   private static let deliveryTimeout = Duration.seconds(3600)
 
   /// `onEnd` runs when both channels are closed.

@@ -59,7 +59,7 @@ extension HTTPClientError: CustomStringConvertible {
         ? "cannot use an https URL because TLS is not configured for this client"
         : "unsupported URL scheme \"\(scheme)\"; use http or https"
     case .invalidResponse(let error): "the server sent an invalid HTTP/1.1 response: \(error)"
-    // A handshake in a proxy's tunnel fails in this way.
+    // A TLS handshake that fails inside a proxy tunnel is reported as a truncated response.
     case .truncated(.tls(let error)) where error != .truncated: error.description
     case .truncated(let reason): "the response was truncated: \(reason)"
     case .bodyTooLarge(let bytesMax): "the response is larger than \(bytesMax) bytes"

@@ -80,7 +80,7 @@ final class Dialer {
     }
     let isLiteral = endpoint.host == "localhost" || SocketHost(endpoint.host) != nil
     guard let workers = settings.workers, !isLiteral else {
-      // Deferred, so that the caller has the dialer before any callback.
+      // Deferred, so that the initializer returns before any callback runs.
       return loop.submitLocally { [self] in handleResolvedAddresses(Dialer.lookUp(endpoint)) }
     }
     let target = endpoint
@@ -122,7 +122,7 @@ final class Dialer {
     guard !isDone else { return }
     cancelTimer()
     attempts.removeAll { $0.channel == nil }
-    // A slow TLS handshake does not start another connection attempt.
+    // Start no further attempt while one is in its TLS handshake, however slow the handshake is.
     guard attempts.allSatisfy({ $0.channel?.isConnecting == true }) else { return }
     guard let address = addresses.popLast() else {
       let noAddressError = ResolveError.failed(host: endpoint.host, reason: "no IP address found")

@@ -107,8 +107,8 @@ final class SimulatedAdministrator {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
     }
     connection = nil
-    // Only in the first replacement: later, the newest member may not be a voter yet, so losing a
-    // disk would be a second failure.
+    // Inject a disk failure only in the first replacement. In later ones, the newest member may not
+    // be a voter yet, so a lost disk would be a second simultaneous failure.
     let failureKind = world.counters.replacements == 0 ? world.random.randomBelow(3) : 0
     if failureKind == 1, let logEnd = host.member?.stats.lastIndex, logEnd > .zero {
       (diskCopy, step) = (host.disk.copy(), .rollBack(logEnd: logEnd))
@@ -121,8 +121,9 @@ final class SimulatedAdministrator {
     }
   }
 
-  /// Waits until every peer's disk records a later index for this member than the copy has. An
-  /// earlier rollback would be undetectable, and could legitimately lose acknowledged writes.
+  /// Restores the older copy of the member's disk, once every peer has durably recorded a log index
+  /// for this member that is greater than `logEnd`. An earlier rollback would be undetectable, and
+  /// could legitimately lose acknowledged writes.
   private func rollBackDisk(to logEnd: LogIndex) {
     guard let diskCopy, !world.isFaultFree else { return step = .done }
     let isRecordedByPeers = world.hosts.allSatisfy { peer in

@@ -16,7 +16,7 @@ struct ClientConnection {
     case administrator
     /// Reads a backup.
     case backup
-    /// One of `ScriptedCalls`.
+    /// Makes a call for `ScriptedCalls`.
     case script
     /// The response is ignored.
     case unowned

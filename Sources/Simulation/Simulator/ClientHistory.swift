@@ -139,7 +139,8 @@ public struct WatchRecord: Equatable, Sendable {
   }
 
   public let request: WatchCreateRequest
-  /// A new run starts only after the store reports that the next revision was compacted.
+  /// The sequences of deliveries, in order. A new one starts only after the store reports that the
+  /// next revision was compacted.
   public var runs: [ContiguousDeliveries]
 
   public init(request: WatchCreateRequest, start: Int64) {

@@ -13,7 +13,8 @@ final class CorruptionScenario {
     world.queue.schedule(.corrupt, after: .seconds(3))
   }
 
-  /// Scrubs or damages at random, so that reads and restarts often find the damage first.
+  /// Randomly either verifies the member's files or damages one of them, so that reads and restarts
+  /// often find the damage before a verification does.
   func scrubOrDamageFile() {
     world.queue.schedule(.corrupt, after: .milliseconds(100 + world.random.randomBelow(900)))
     guard let files = victim.member?.storedFiles else { return }
@@ -29,13 +30,14 @@ final class CorruptionScenario {
   private func damage(_ file: StoredFile) {
     world.counters.corruptions += 1
     let isLog = file.path.directory == "wal"
-    // Damage to a batch before the kernel has written `log-end` back, followed by a power loss,
-    // cannot be distinguished from an interrupted write.
+    // Make `log-end` durable first. Otherwise, after a power loss, a damaged log batch could not be
+    // distinguished from an interrupted write.
     if isLog { victim.disk.tamperWithFile("log-end") { _ in } }
     let kind = world.random.randomBelow(8)
     guard kind > 0 else { return victim.disk.delete(file.path) }
     victim.disk.tamperWithFile(file.path) { bytes in
-      // A changed version or key name in the first bytes is rejected and needs an operator.
+      // Leave the first 16 bytes intact. A file with a changed version or encryption key name is
+      // rejected and requires manual repair.
       let (start, end) = (16, isLog ? min(bytes.count, Int(file.sizeMin)) : bytes.count)
       guard start < end else { return }
       let offset = start + world.random.randomBelow(end - start)

@@ -86,7 +86,7 @@ final class DisasterRecoveryScenario {
         state, as: host.configuration, among: memberList,
         skippingRevisions: StoreMember.skippedRevisions, disk: host.disk, salt: world.random.next())
     }
-    // The new cluster counts its terms from the start.
+    // The Raft terms of the new cluster start again from the beginning.
     world.leaders.resetTerms()
     return revision
   }
@@ -118,7 +118,7 @@ final class DisasterRecoveryScenario {
         world.violations.append("m\(number + 1) has \(found.kvs) after a \(kind), not \(expected)")
       }
     }
-    // Every watcher's range has this key.
+    // This key is in the range of every watcher.
     guard let newRevision = world.call(.put(PutRequest(key: "k1")), at: serving[0])?.revision else {
       return
     }

@@ -4,7 +4,7 @@ import Protobuf
 import Raft
 import StoreServerCore
 
-/// A disk fault in an otherwise healthy cluster, under which the store must meet a time bound.
+/// A disk fault in an otherwise healthy cluster, with a time limit for the store's reaction.
 enum DiskFaultScenario {
   /// Every log sync takes 1.2 s. A lease that is not renewed must expire within its TTL plus 10 s.
   case allSlow

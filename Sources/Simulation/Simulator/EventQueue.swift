@@ -2,7 +2,8 @@ import Base
 
 /// The pending events of a simulation, ordered by time and then by insertion.
 struct EventQueue<Event> {
-  /// The heap copies its elements often, and events are large, so it holds only their slots.
+  /// A heap element. It holds only the index of the event's slot, because events are large and the
+  /// heap often copies its elements.
   private struct Entry: Comparable {
     let at: Instant
     let order: UInt64

@@ -8,8 +8,8 @@ import StoreServerCore
 struct PreRestartState {
   /// The newest revision that a response may have shown.
   private(set) var revision: Int64 = 0
-  /// The newest revision whose entries were on the member's own disk. After a power loss, a member
-  /// without a leader has no later ones.
+  /// The newest revision whose log entries were durable on the member's own disk. After a power
+  /// loss, the member has no later revision until it reaches a leader.
   private(set) var durableRevision: Int64 = 0
   /// The minimum revision that the current process must serve.
   private(set) var minimumRevision: Int64 = 0
@@ -36,7 +36,8 @@ struct PreRestartState {
 }
 
 extension SimulationWorld {
-  /// Reads and watches a member that has just started.
+  /// Sends a Range and a Watch request to a member that has just started, to check that it serves
+  /// no outdated revision.
   func sendCallsAfterRestart(_ number: Int) {
     let connection = openConnection(
       .firstCaller(number, minimumRevision: hosts[number].preRestartState.minimumRevision),

@@ -40,7 +40,7 @@ extension SimulationWorld {
     let delay = .microseconds(100 + random.randomBelow(400)) + links[source][target].extraLatency
     var arrival = max(queue.now + delay, links[source][target].lastArrival)
     if let rate = links[source][target].bytesPerSecond {
-      // The sender's queue is full.
+      // Drop the frame, because the sender's queue is full.
       if arrival - queue.now > .seconds(3) { return }
       arrival = arrival + .microseconds(bytes.count * 1_000_000 / rate)
     }
@@ -81,7 +81,8 @@ extension SimulationWorld {
       for (caller, callee) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
       {
         if callee.member?.peers.removed.contains(caller.id) == true { deliver(caller, .removed) }
-        // The caller dials the host with the ID of a former member.
+        // The caller knows this host only by the ID of a former member, so send it the current
+        // member list.
         if !caller.acceptsConnection(to: callee), let memberList = callee.member?.reportedMemberList
         {
           deliver(caller, .memberListReceived(memberList))

@@ -46,8 +46,8 @@ final class SimulatedClient {
     case scheduled(ScheduledEvent)
   }
 
-  /// Longer than a lease, so that a standby can become leader while some of its watches lag far
-  /// behind.
+  /// The maximum delay of a stream's messages. It exceeds the lease duration, so that a standby can
+  /// become leader while some of its watches lag far behind.
   static let holdMillisecondsMax = 20_000
 
   private unowned let world: SimulationWorld
@@ -345,7 +345,7 @@ extension SimulatedClient.Input {
 }
 
 extension RPCMethod {
-  /// Converts the methods that simulated clients call.
+  /// Converts a method path. Only the methods that simulated clients call are supported.
   fileprivate init(_ path: MethodPath) {
     switch path {
     case .range: self = .range

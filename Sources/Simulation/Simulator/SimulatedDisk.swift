@@ -14,7 +14,7 @@ final class SimulatedDisk: Disk {
     /// Sectors of `current` that may differ from `durable`.
     var dirty: Set<Int> = []
     var isLengthDirty = false
-    /// The view of a member that has mapped the file.
+    /// The memory mapping of the file, if a member has mapped it.
     weak var mapping: MemoryFile?
 
     func write(_ bytes: Bytes, at offset: Int) {

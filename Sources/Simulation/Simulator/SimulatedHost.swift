@@ -17,7 +17,8 @@ final class SimulatedHost {
   /// Incremented on each start and exit, so that events scheduled for an earlier process are
   /// ignored.
   var incarnation = 0
-  /// Survives a process exit, but not a power loss.
+  /// The member's record of its last applied entry. It survives a process exit, but not a power
+  /// loss.
   var appliedMark: AppliedEntryMark?
   var preRestartState = PreRestartState()
   /// While the process is paused, its events are queued and its clocks keep running.
@@ -302,7 +303,7 @@ extension SimulationWorld {
     counters.stops += 1
     switch reason {
     case .disk where host.mayStop:
-      // A disk that stays full stops the next process, too.
+      // If the disk is still full, the member may stop again after its restart.
       host.mayStop = host.disk.capacityBytes != .max
     case .removed where host.isBeingRemoved: host.isVacant = true
     case .rolledBack where host.isRolledBack:

@@ -5,7 +5,8 @@ import StoreServerCore
 struct SimulatedEncryptionKey: EncryptionKey {
   let name: UInt64
 
-  /// Returns the keys for one start of a member: one of two keys encrypts, or none does.
+  /// Returns random encryption settings for one start of a member. The member encrypts with one of
+  /// two keys or not at all, and can decrypt with both.
   static func randomEncryption(_ random: inout PRNG) -> EncryptionAtRest {
     let keys = [SimulatedEncryptionKey(name: 1), SimulatedEncryptionKey(name: 2)]
     return EncryptionAtRest(current: (keys + [nil])[random.randomBelow(3)], previous: keys)

@@ -127,7 +127,7 @@ public struct SimulationCommand: Sendable {
     return failed == 0 ? 0 : 1
   }
 
-  /// Returns the number of seeds that fail.
+  /// Runs the `history` scenario for each seed, and returns the number of seeds that fail.
   private func runHistorySimulations(_ range: SeedRange) -> Int {
     let reports = range.seeds.map(HistorySimulation.run)
     func sum(_ count: (HistorySimulation.Report) -> Int) -> Int { reports.map(count).reduce(0, +) }

@@ -65,7 +65,8 @@ extension SimulationWorld {
     for number in hosts.indices {
       call(.put(PutRequest(key: "k-last", value: Bytes("last\(number)"))), at: number)
     }
-    // Leases pause for up to 10 s after an outage, and the last read must come after their expiry.
+    // Lease expiry is suspended for up to 10 s after an outage. Wait, so that the leases expire
+    // before the final read.
     runUntil(queue.now + .seconds(10)) { false }
     var end: RangeResponse?
     for number in hosts.indices {

@@ -60,7 +60,8 @@ final class SimulationWorld {
   var retention: RetentionChecker
   var violations: [String] = []
   var counters = StoreSimulation.Counters()
-  /// Once set, no new fault and no ordinary call starts.
+  /// Whether the fault phase has ended. Afterwards, no faults are injected and the simulated users
+  /// start no new calls.
   var isFaultFree = false
   /// When the last fault ended.
   var faultFreeSince: Instant?

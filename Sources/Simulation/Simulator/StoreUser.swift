@@ -11,7 +11,8 @@ struct SimulatedStoreUser {
   var nextCall: UInt64 = 0
   /// The call in progress, and its index in the history.
   var pending: (id: StoreCallID, operation: Int)?
-  /// The active keep-alive. No renewal whose response is outstanding was sent before `since`.
+  /// The active keep-alive. `since` is the earliest time at which the outstanding renewal can have
+  /// been sent, and `left` is the number of remaining renewals.
   var renewal: (id: StoreCallID, lease: Int64, since: Instant, left: Int)?
 
   init(random: PRNG) {
@@ -65,7 +66,7 @@ extension SimulationWorld {
   /// Abandons the pending call, leaving its outcome unknown.
   func abandonCall(_ number: Int) {
     guard let pending = users[number].pending else { return }
-    // No client has a longer request timeout.
+    // Every client request times out within 11 seconds.
     if queue.now - history.operations[pending.operation].startedAt > .seconds(11) {
       violations.append("a client never ends \(history.operations[pending.operation].request)")
     }
@@ -141,7 +142,7 @@ extension SimulationWorld {
     }
     renewals.append((renewal.lease, renewal.since))
     do throws(ProtobufError) {
-      // The next renewal is sent no earlier than this.
+      // The client sends the next renewal after a third of the TTL at the earliest.
       let ttl = try LeaseKeepAliveResponse(decoding: responseBytes).ttl
       users[number].renewal?.since = queue.now + .milliseconds(ttl * 1_000 / 3)
     } catch {

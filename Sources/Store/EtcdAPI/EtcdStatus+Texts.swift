@@ -117,14 +117,15 @@ extension EtcdStatus {
 }
 
 extension EtcdStatus {
-  /// Specific to Keelson: the changes of an import do not follow the store's last change.
+  /// Specific to Keelson: the changes in an import request do not continue from the store's last
+  /// change.
   public static let importOutOfOrder = EtcdStatus(
     code: 9, text: "import: these changes do not follow the store's last one")
 }
 
 extension EtcdStatus {
-  /// Whether the store or gRPC rejected a request because of its size. gRPC has no code for that,
-  /// so its text is part of the protocol.
+  /// Whether the store or gRPC rejected a request because of its size. gRPC has no dedicated status
+  /// code for this, so the message text is checked.
   public var isRequestTooLarge: Bool {
     self == .requestTooLarge || code == 8 && text.contains(bytes: "message larger than max")
   }

@@ -8,8 +8,8 @@ public enum StoreError: Error, Hashable, Sendable {
   case timedOut(cause: ConnectionFailure?)
   /// The connection broke during a write, which may have been applied.
   case outcomeUnknown(ConnectionFailure)
-  /// A watch started at, or fell behind to, a compacted revision. `oldest` is the first revision
-  /// that can still be watched.
+  /// A watch needs a revision that was compacted, either at its start or because it fell behind.
+  /// `oldest` is the first revision that can still be watched.
   case compacted(oldest: Int64)
   /// The member ended the watch for this reason.
   case watchCanceled(reason: String)

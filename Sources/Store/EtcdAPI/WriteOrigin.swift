@@ -1,15 +1,17 @@
 public import Base
 
-/// The author of a store revision, which the store keeps with each change until it is compacted.
+/// The author of a store revision. The store keeps it with each change until the change is
+/// compacted.
 public struct WriteOrigin: Hashable, Sendable {
-  /// The store's own user: a certificate's common name, or the user of a token.
+  /// The user that authenticated to the store: a certificate's common name, or the user of a token.
   public var storeUser: Bytes
-  /// The program that made the change, as it names itself. It is empty if none was given.
+  /// The self-reported name of the program that made the change, or empty if none was given.
   public var client: Bytes
-  /// The Kubernetes user for whom an API server wrote. It is empty for any other write.
+  /// The Kubernetes user on whose behalf an API server made the change. It is empty for any other
+  /// write.
   public var apiUser: Bytes
 
-  /// A longer client or API user name is truncated.
+  /// The maximum length of `client` and `apiUser`. Longer names are truncated.
   private static let nameBytesMax = 256
   private static let controllerPrefix: Bytes = "controller/"
 
@@ -17,7 +19,8 @@ public struct WriteOrigin: Hashable, Sendable {
     (self.storeUser, self.client, self.apiUser) = (storeUser, client, apiUser)
   }
 
-  /// Reads the names, which are separated by zero bytes. Earlier releases stored only the first.
+  /// Decodes the three names, which are separated by zero bytes. Earlier releases stored only
+  /// `storeUser`.
   public init(decoding bytes: Bytes) {
     var rest = bytes
     func nextField() -> Bytes {
@@ -41,7 +44,8 @@ public struct WriteOrigin: Hashable, Sendable {
   /// The authenticated user who is responsible for the change.
   public var user: Bytes { apiUser.isEmpty ? storeUser : apiUser }
 
-  /// Whether a built-in reconciler made the change. An API user cannot claim that by User-Agent.
+  /// Whether a built-in reconciler made the change. An API client cannot impersonate one through
+  /// its User-Agent, because its writes have an `apiUser`.
   public var isController: Bool { apiUser.isEmpty && client.hasPrefix(Self.controllerPrefix) }
 
   /// Returns the client name with which a built-in reconciler writes.

@@ -44,15 +44,16 @@ public struct ElectionKeys: Sendable {
     ]
   }
 
-  /// The failure branch of a fenced transaction. It distinguishes lost leadership from a write
-  /// conflict.
+  /// The failure branch of a transaction that is guarded by `fence`. It reads the candidate keys,
+  /// to distinguish lost leadership from a write conflict.
   public var readCandidates: RequestOp {
     var request = RangeRequest(prefix: prefix)
     request.keysOnly = true
     return RequestOp(request: .range(request))
   }
 
-  /// Returns whether the fence held in a failed transaction that ran `readCandidates`.
+  /// Returns whether the candidate was still the leader when a transaction failed and ran
+  /// `readCandidates`.
   public func wasLeader(in response: TxnResponse, lease: Int64, created: Int64) -> Bool {
     guard case .range(let range)? = response.responses.first?.response else { return false }
     let key = candidateKey(lease: lease)

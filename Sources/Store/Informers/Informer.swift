@@ -32,7 +32,8 @@ public struct Informer: Sendable {
   public struct Change: Hashable, Sendable {
     public let key: Bytes
     public let value: KeyValue?
-    /// The revision of the change, or 0 for a key that is missing from a list.
+    /// The revision of the change, or 0 for a deletion that was detected because the key is missing
+    /// from a list.
     public let revision: Int64
     /// The key's previous value. Set only if the informer was started with `startReplay`.
     public let previous: KeyValue?
@@ -108,8 +109,8 @@ public struct Informer: Sendable {
     if case .watching(let watch) = phase { watch } else { nil }
   }
 
-  /// Stops the informer permanently. It counts as having reached every revision, so that no caller
-  /// waits for it.
+  /// Stops the informer permanently. Its revision is set to the maximum, so that no caller waits
+  /// for it.
   public mutating func stopPermanently() {
     phase = .idle
     revision = .max
@@ -167,8 +168,8 @@ public struct Informer: Sendable {
     guard case .listing(let listing) = phase else { return .changed([]) }
     switch result {
     case .range(let page):
-      // Otherwise the phase would also reference the accumulated keys, and each page would copy
-      // them all.
+      // Reset the phase first. Otherwise it would keep a second reference to the accumulated keys,
+      // and appending each page would copy them all.
       phase = .idle
       lastResponseAt = now
       return handle(page, of: listing)

@@ -1,8 +1,8 @@
 public import Base
 public import EtcdAPI
 
-/// Drives the informer of a core that watches a single prefix, and assigns IDs to its calls and
-/// watches.
+/// Runs the informer of a state machine that watches a single prefix, and assigns IDs to the
+/// informer's calls and watches.
 public struct PrefixWatcher: Sendable {
   public private(set) var informer: Informer
   private var random: PRNG
@@ -10,7 +10,7 @@ public struct PrefixWatcher: Sendable {
 
   /// The result of handling one event.
   public enum Update: Sendable {
-    /// All keys. Another list follows if a watch cannot be resumed.
+    /// A complete list of the keys. It is delivered again whenever the watch cannot be resumed.
     case listed([Informer.Change])
     /// The keys that have changed; possibly none.
     case changed([Informer.Change])

@@ -77,7 +77,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// The unmet requirements for each informer.
   private var waiting: [Heap<PendingRequirement>]
   private var nextNumber: UInt64 = 0
-  /// The total numbers of queued keys and of failed plans.
+  /// The total number of times that a key was queued, and the total number of failed plans.
   public private(set) var addCount: UInt64 = 0
   public private(set) var retryCount: UInt64 = 0
 
@@ -112,7 +112,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     entries[key] = entry
   }
 
-  /// Adds a key at `due`, unless it is added earlier.
+  /// Queues an idle key at `due`, unless it is already queued or has a timer. A key that is in
+  /// progress is marked to be planned again.
   public mutating func add(_ key: Key, at due: Instant) {
     var entry = entries[key] ?? Entry()
     switch entry.state {
@@ -132,7 +133,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
     entry.state = .planning
     entry.isDirty = false
-    // The new plan sets its own requeue time.
+    // Cancel the timer, because the new plan sets its own requeue time.
     entry.timer = nil
     entries[key] = entry
     return key
@@ -217,7 +218,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     return nextNumber
   }
 
-  /// The time of the next call of `runTimers`. It may be earlier than necessary.
+  /// The time at which `runTimers` must next be called. It may be earlier than necessary.
   public var nextDue: Instant? {
     guard let pause = pauses.first?.due else { return timers.first?.due }
     return min(pause, timers.first?.due ?? pause)

@@ -35,7 +35,8 @@ extension CommandBatch {
 }
 
 extension KVCommand {
-  /// The flags of a command. Those above 1 need format 4.
+  /// The flags byte of a command, which gives the kind of client identity. Values above 1 require
+  /// log format 4.
   private enum Flags: UInt8 {
     case anonymous = 0
     case certificate = 1

@@ -29,11 +29,13 @@ public struct KVCommand: Hashable, Sendable {
     case auth = 14
 
     /// The newest log format that this binary supports. Format 2 added the member list. Format 3
-    /// added holes in segments, promises between members and imports. Format 4 added users.
+    /// added segments that still contain compacted records (holes), the exchange of
+    /// `DiskWatermark`s between members, and imports. Format 4 added users.
     public static let newestFormat: UInt64 = 4
 
-    /// The log format that introduced this kind. A member stops at an unknown kind, so it must not
-    /// be proposed until every member has published support for this format.
+    /// The log format that introduced this kind of command. A member stops if it reads an unknown
+    /// kind, so a command must not be proposed until every member has published support for its
+    /// format.
     public var format: UInt64 {
       self == .auth ? 4 : self == .importing ? 3 : self == .memberChange ? 2 : 1
     }

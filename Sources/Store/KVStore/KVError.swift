@@ -23,7 +23,7 @@ public enum KVError: Error, Hashable, Sendable {
   case auth(AuthError)
   case member(MemberChangeError)
   case importOutOfOrder
-  /// The one exception: the transaction was executed, and only its response is dropped.
+  /// The response is too large to send. Unlike with other errors, the transaction was executed.
   case responseTooLarge
   /// The body is not a valid request message for the method.
   case malformed(ProtobufError)

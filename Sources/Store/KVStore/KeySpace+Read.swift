@@ -96,8 +96,8 @@ extension KeySpace {
 public enum PrivilegeLevel: Sendable {
   /// Any user or, if certificate roles are enabled, any client certificate.
   case authenticated
-  /// The same, except that a user needs the role `root`.
+  /// A user with the role `root` or, if certificate roles are enabled, any client certificate.
   case rootUserOrCertificate
-  /// The role `root`, of a user or as a certificate's O.
+  /// A user with the role `root`, or a client certificate with the organization (O) `root`.
   case administrator
 }

@@ -24,7 +24,8 @@ public struct KeySpace: ~Copyable {
   let configuration: KeySpaceConfiguration
   /// The newest revision.
   public internal(set) var revision: Int64 = 1
-  /// Starts at -1 as in etcd, so that Compact(0) succeeds once.
+  /// The revision of the last compaction. It starts at -1 as in etcd, so that Compact(0) succeeds
+  /// once.
   var compacted: Int64 = -1
   /// The cluster time of the last batch, in milliseconds.
   public internal(set) var clusterMilliseconds: UInt64 = 0
@@ -42,7 +43,8 @@ public struct KeySpace: ~Copyable {
   /// Nil until the members are changed for the first time.
   public internal(set) var memberList: MemberList?
   var compaction: CompactionProgress?
-  /// A large deletion in progress, and the remaining commands of its batch, including its own.
+  /// A large deletion in progress. `unapplied` holds its command and the later commands of the
+  /// batch.
   var deletion: RangeDeletion?
   private var unapplied: ArraySlice<KVCommand> = []
   var prefetcher = MemoryPrefetcher()
@@ -55,7 +57,7 @@ public struct KeySpace: ~Copyable {
 
   public struct MemberAttributes: Hashable, Sendable {
     public let member: NodeID
-    /// As in the `memberAttributes` command.
+    /// The encoded member record, which is the body of a `memberAttributes` command.
     public let record: Bytes
   }
 
@@ -143,7 +145,7 @@ extension KeySpace {
         outcomes.items.append(AppliedOutcomes.Item(request: request, result: result))
       }
     }
-    // An empty slice would still retain the batch.
+    // Assign a new array, because an empty slice would still keep the batch in memory.
     unapplied = []
   }
 

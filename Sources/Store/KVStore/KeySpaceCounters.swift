@@ -1,6 +1,6 @@
 /// Counts of the operations that this member has applied, for metrics. They are not replicated.
 public struct KeySpaceCounters: Sendable {
-  /// Puts and range deletions include those inside transactions.
+  /// The number of puts. This count and `deletes` include the operations inside transactions.
   public internal(set) var puts: UInt64 = 0
   public internal(set) var deletes: UInt64 = 0
   public internal(set) var leasesGranted: UInt64 = 0
@@ -8,7 +8,8 @@ public struct KeySpaceCounters: Sendable {
   /// Includes expired leases, as in etcd.
   public internal(set) var leasesRevoked: UInt64 = 0
   public internal(set) var leasesExpired: UInt64 = 0
-  /// Transactions that can write. Read-only ones are not applied.
+  /// The number of transactions that can write. Read-only transactions are served as reads and not
+  /// counted.
   public internal(set) var transactions: UInt64 = 0
 }
 

@@ -87,7 +87,8 @@ public enum RequestValidator {
     if request.key.isEmpty { throw .keyNotProvided }
   }
 
-  /// A nested Txn's operation limit is reduced by its parent's operations.
+  /// Validates a Txn recursively. The operation limit of a nested Txn is reduced by its parent's
+  /// number of operations.
   static func validate(_ request: TxnRequest, operationsMax: Int) throws(KVError) {
     let count = max(request.compare.count, request.success.count, request.failure.count)
     guard count <= operationsMax else { throw .tooManyOperations }
@@ -111,15 +112,16 @@ public enum RequestValidator {
 private struct TransactionWriteSet {
   var puts: Set<Bytes> = []
   private var ranges: [KeyRange] = []
-  /// An index of `ranges`, because a Txn may contain as many operations as fit into a request.
+  /// An index of `ranges` for fast overlap checks, because a Txn may contain as many operations as
+  /// fit into a request.
   private var deletedKeys: Set<Bytes> = []
   private var deletedRanges = IntervalTree<Bool>()
 
   mutating func addWrites(_ operations: [RequestOp]) throws(KVError) {
     for operation in operations {
       guard case .deleteRange(let delete) = operation.request else { continue }
-      // etcd treats the end `\0` literally here, so an unbounded deletion never overlaps (recorded
-      // in Fixtures/kvstore).
+      // In this check, etcd compares the range end `\0` as an ordinary key, so an unbounded
+      // deletion never overlaps a put (recorded in Fixtures/kvstore).
       if delete.rangeEnd == "\0" { continue }
       addDeletedRange(KeyRange(key: delete.key, rangeEnd: delete.rangeEnd))
     }

@@ -21,10 +21,12 @@ struct ResponseWriter {
   /// Whether ranges of the current transaction were skipped, so that its response must not be sent.
   private(set) var isTooLarge = false
 
-  /// A small transaction can read the same large range thousands of times.
+  /// The buffer size above which a transaction's ranges are no longer written. The limit is needed
+  /// because a small transaction can read the same large range thousands of times.
   static let bufferBytesMax = 256 << 20
 
-  /// The caller swaps its buffer in and out, to avoid copy-on-write.
+  /// Creates a writer with an empty buffer. The caller swaps its own buffer in and out, to avoid
+  /// copy-on-write.
   init(_ header: ResponseHeader) {
     self.header = header
   }

@@ -8,7 +8,7 @@ final class StandardErrorForwarder {
   /// The last line that is not empty.
   private(set) var lastLine: Bytes?
 
-  /// A longer line is split.
+  /// The maximum length of a forwarded line. Longer lines are split.
   private static let lineBytesMax = 16 << 10
 
   init(key: Bytes) {

@@ -1,11 +1,12 @@
 import Base
 import Linux
 
-/// The sessions of the running programs, which end when this process does, even by SIGKILL.
+/// The process sessions of the running programs. They are killed when this process ends, even by
+/// SIGKILL.
 ///
-/// The kernel's parent-death signal reaches only a direct child. So a shell reads the current
-/// session IDs from a pipe, and kills their processes when the pipe is closed. A second copy of
-/// this executable would be killed together with the first by `pkill`.
+/// The kernel's parent-death signal reaches only a direct child. So a watchdog shell reads the
+/// current session IDs from a pipe, and kills their processes when the pipe is closed. The watchdog
+/// is not a second copy of this executable, because `pkill` would kill both copies.
 final class ChildProcessSessions {
   private var ids: Set<Int32> = []
   private var watchdog: Process?
@@ -26,7 +27,8 @@ final class ChildProcessSessions {
     try sendSessionsToWatchdog()
   }
 
-  /// Removes a session. Its leader must not be reaped before, or the ID could be reused.
+  /// Removes a session. Call this before the session leader is reaped, because its ID could then be
+  /// reused.
   func remove(_ id: Int32) {
     if ids.remove(id) != nil { try? sendSessionsToWatchdog() }
   }
@@ -50,7 +52,8 @@ final class ChildProcessSessions {
     specification.descriptors = [input.reader.rawValue, nil, nil]
     specification.newSession = true
     specification.environment = []
-    // An image without a shell is a container, whose processes end together anyway.
+    // A system without a shell is a container, where all processes end with the main process
+    // anyway.
     guard Files.exists(specification.path) else { return }
     watchdog = try Process.spawn(specification)
     pipe = input.takeWriter()

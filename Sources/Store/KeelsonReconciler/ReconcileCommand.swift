@@ -72,8 +72,8 @@ package enum ReconcileCommand {
       "once", .boolean, help: "run each key once and exit, with status 1 if any key failed")
   }
 
-  /// Runs a reconciler until SIGTERM or SIGINT. Returns 0 then, 2 for invalid arguments, and 1 for
-  /// other errors.
+  /// Runs a reconciler until SIGTERM or SIGINT. Returns the exit code: 0 after a signal, 2 for
+  /// invalid arguments, and 1 for other errors.
   static func run(
     _ flags: FlagSet, _ arguments: [String],
     makeRunner: (_ operands: [String], ReconcilerOptions, EventLoop) throws(Store.Failure) -> Runner
@@ -86,7 +86,8 @@ package enum ReconcileCommand {
     do {
       try requireUTF8Arguments()
       let values = try flags.parse(arguments, environment: flags.connectionVariables)
-      // Without the separator, the program's flags could be mistaken for this command's.
+      // Require `--` before the program, because its flags could otherwise be mistaken for this
+      // command's.
       let expected = flags.operands.isEmpty ? 0 : arguments.dropFirst(own.count + 1).count
       if values.operands.count > expected {
         let advice = flags.operands.isEmpty ? "" : ": the program must follow --"
@@ -159,7 +160,8 @@ package enum ReconcileCommand {
     return options
   }
 
-  /// Swift replaces invalid bytes in arguments, which would silently select another prefix or file.
+  /// Throws if an argument is not valid UTF-8. Swift replaces invalid bytes in arguments, which
+  /// would silently select another prefix or file.
   private static func requireUTF8Arguments() throws(Store.Failure) {
     if let line = try? Files.read("/proc/self/cmdline"), line.utf8 == nil {
       throw Store.Failure(.invalidOptions, "the arguments must be valid UTF-8")

@@ -40,7 +40,7 @@ extension Reconciler {
 
 /// The context of one run.
 public struct ReconcileContext: Sendable {
-  /// The revision of the desired value, or for a deletion one at which the key did not exist.
+  /// The revision of the desired value. For a deletion, a revision at which the key did not exist.
   public var revision: Int64 = 0
   /// A number that is larger for each later leader. Another system can use it to reject a request
   /// of a former leader.

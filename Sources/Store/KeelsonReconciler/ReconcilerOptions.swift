@@ -15,11 +15,12 @@ public struct ReconcilerOptions: Sendable {
   public var isBatch = false
   /// With `isBatch`, how long the desired keys must be unchanged before a run.
   public var debounce = Duration.milliseconds(250)
-  /// If set, each host with another name runs every key, and writes under `actual` + name + "/".
+  /// The name of this host. If it is set, every host processes all keys independently, and writes
+  /// under `actual` + `hostName` + "/".
   public var hostName: String?
   /// Whether the reconciler ends after it has run each key once.
   public var runsOnce = false
-  /// The time that a cancelled run has to end, at most half of `leaseDuration`.
+  /// The time that a run is given to finish after it is cancelled. At most half of `leaseDuration`.
   public var gracePeriod = Duration.seconds(1)
   /// The receiver of the reconciler's log, or nil for standard error. It must not block.
   public var logHandler: (@Sendable (LogEntry) -> Void)?

@@ -28,7 +28,7 @@ struct ReconcilerProgram {
       !ProgramRunEnvironment.variables.contains { variable.hasPrefix(bytes: $0 + "=") }
     }
     gracePeriod = options.gracePeriod
-    // A run needs up to seven descriptors, and the usual soft limit is 1024.
+    // Each run needs up to seven file descriptors, and the usual soft limit is 1024.
     if options.concurrency > 100 { try? Machine.raiseOpenFilesLimit() }
   }
 

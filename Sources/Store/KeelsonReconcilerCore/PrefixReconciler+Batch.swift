@@ -8,7 +8,8 @@ extension PrefixReconciler {
     /// The desired keys as they were when the batch was last queued.
     var desired: PrefixCache.Entry?
     var keyCount: Int?
-    /// When the changes since then are queued, and the latest time to which that may be delayed.
+    /// When the pending changes will be queued (`due`), and the limit to which further changes can
+    /// postpone that (`latest`).
     var due: Instant?
     var latest: Instant?
   }

@@ -94,7 +94,8 @@ extension PrefixReconciler {
       convergedKeys[key] = nil
       queue.add(key)
     case .markers:
-      // Each attempt may rewrite the marker, which must not bypass the backoff.
+      // Queue the key only if its marker was deleted or created unexpectedly. Each attempt may
+      // rewrite the marker, and that must not trigger a retry before the backoff ends.
       let isDesired = desiredEntry(key) != nil
       let isUnexpected = !change.existed && (!isDesired || foreignKeys.contains(key))
       if change.entry == nil { convergedKeys[key] = nil }

@@ -39,7 +39,8 @@ extension PrefixReconciler {
     guard isRunning, !isOverlapChecked else { return }
     candidacy = .none(retryAt: nil)
     guard case .txn(let response) = result else {
-      // A client that is limited to its own prefixes cannot see the others.
+      // Skip the check if the store rejects it, because a client that is limited to its own
+      // prefixes cannot read those of other reconcilers.
       isOverlapChecked = result.rejection != nil
       if !isOverlapChecked { candidacy = .none(retryAt: now + .milliseconds(200)) }
       return
@@ -73,8 +74,9 @@ extension PrefixReconciler {
     if remaining != nil { extendLeadershipDeadline(from: sentAt) }
   }
 
-  /// The store counts the TTL from a time after `sentAt`, so runs that are cancelled at the
-  /// deadline end before the lease can expire.
+  /// Sets the time at which runs are cancelled unless the lease is renewed. The store starts the
+  /// TTL after `sentAt`, so runs that are cancelled at this deadline end before the lease can
+  /// expire.
   private mutating func extendLeadershipDeadline(from sentAt: Instant) {
     leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - configuration.gracePeriod)
   }
@@ -87,7 +89,8 @@ extension PrefixReconciler {
       candidacy = .none(retryAt: now + Backoff.ofCalls.delay(afterFailures: 3, random: &random))
       return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
     }
-    // With a mistyped desired prefix, every key would look deleted.
+    // Stop if the actual prefix is bound to a different desired prefix. With a mistyped desired
+    // prefix, every key would appear to be deleted.
     if case .txn(let bind)? = response.responses.last?.response, let bound = bind.firstValue,
       bound.value != configuration.keys.bindingValue
     {

@@ -15,7 +15,7 @@ extension PrefixReconciler {
       case marking
       case running(deadline: Instant)
       case timedOut
-      /// Leadership was lost. The job only keeps the key from running twice.
+      /// Leadership was lost. The job is kept only to prevent a second, concurrent run of the key.
       case abandoned
       /// The job ends with this outcome once the result is stored.
       case writing(WorkQueue<Bytes>.Outcome)
@@ -43,8 +43,9 @@ extension PrefixReconciler {
 
   // MARK: - Starting
 
-  /// Starts changed keys first. Retries get at most half of the slots, so that keys whose program
-  /// hangs do not delay the others, and at least one, so that constant changes do not delay them.
+  /// Starts jobs up to the concurrency limit, changed keys first. Retries get at most half of the
+  /// slots, so that keys whose program hangs do not delay other keys. They get at least one slot,
+  /// so that constant changes do not starve them.
   mutating func startJobs() {
     queue.runTimers(now)
     while leadership == .active, jobs.count < configuration.concurrency {
@@ -127,7 +128,8 @@ extension PrefixReconciler {
     guard let job = jobs[key], case .candidate(_, let created) = candidacy else {
       preconditionFailure("only the leader starts runs")
     }
-    // In batch mode, the program would mistake the empty input of a deletion for an empty prefix.
+    // In batch mode, do not run the program for a deletion, because it would mistake the empty
+    // input for an empty prefix.
     if configuration.keys.isBatch, job.desired == nil { return deleteActualKeyAndMarker(key, job) }
     convergedKeys[key] = nil
     jobs[key]?.phase = .running(deadline: now + configuration.timeout)

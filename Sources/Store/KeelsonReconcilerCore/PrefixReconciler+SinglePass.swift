@@ -1,7 +1,8 @@
 import Base
 import Informers
 
-/// The mode `runsOnce`, in which each key of the first list is run once and not retried.
+/// The `runsOnce` mode, in which each key from the initial list request is run once and not
+/// retried.
 extension PrefixReconciler {
   struct SinglePassState {
     /// The time by which this process must be the leader and have listed the keys.

@@ -16,7 +16,8 @@ extension PrefixReconciler {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
     jobs[key]?.recordedResult = nil
-    // If the job already has a recorded result, its previous write was rejected as too large.
+    // Store the desired value in the marker only if it fits. If `recordedResult` is already set,
+    // the previous attempt to store it was rejected as too large.
     if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax,
       job.recordedResult == nil
     {
@@ -110,7 +111,7 @@ extension PrefixReconciler {
     guard case .writing(let outcome) = job.phase else { return startRun(key) }
     let changedActual =
       switch response.responses.dropFirst().first?.response {
-      // Deleting a missing key causes no watch event, so nothing may wait for one.
+      // Deleting a missing key causes no watch event, so the job must not wait for one.
       case .deleteRange(let deletion)?: deletion.deleted > 0
       case .put?: true
       case .range?, .txn?, nil: false

@@ -19,7 +19,7 @@ public struct PrefixReconciler: Core {
     public let entropy: UInt64
     public var concurrency = 8
     public var timeout = Duration.seconds(60)
-    /// The time that a cancelled run has to end.
+    /// The time that a run is given to finish after it is cancelled.
     public var gracePeriod = Duration.seconds(1)
     /// The TTL of the lease, at least twice the grace period.
     public var leaseSeconds: Int64 = 10
@@ -45,7 +45,8 @@ public struct PrefixReconciler: Core {
     public let key: Bytes
     /// The desired value, or nil for a deletion.
     public let value: Bytes?
-    /// The revision of the desired value, or for a deletion one at which the key did not exist.
+    /// The revision of the desired value. For a deletion, a revision at which the key did not
+    /// exist.
     public let revision: Int64
     /// A number that is larger for each later leader.
     public let fencingToken: Int64
@@ -94,7 +95,8 @@ public struct PrefixReconciler: Core {
     case cancel(key: Bytes)
     case wake(Instant)
     case note(LogMessage)
-    /// The last effect. `error` is nil if `stop` caused it.
+    /// The reconciler has stopped, and no effect follows. `error` is nil if a `stop` event was the
+    /// cause.
     case stopped(error: FatalFailure?)
   }
 
@@ -159,7 +161,8 @@ public struct PrefixReconciler: Core {
   var ownWrites: [Bytes: Bytes] = [:]
   /// The keys whose marker may still be deleted by a transaction with an unknown outcome.
   var uncertainMarkers: Set<Bytes> = []
-  /// The keys whose last run in this term succeeded, and when each must run again unchanged.
+  /// The keys whose last run under the current leadership succeeded, each with the time, if any, at
+  /// which it must run again even if it is unchanged.
   var convergedKeys: [Bytes: Instant?] = [:]
   /// The keys whose last run failed, with the desired revision of that run.
   var failingKeys: [Bytes: Int64] = [:]
@@ -186,7 +189,8 @@ public struct PrefixReconciler: Core {
   public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     guard phase != .stopped else { return }
     now = moment.instant
-    // After a pause, the events may be older than the loss of leadership.
+    // Check the lease first, because leadership may have been lost while the process was suspended
+    // and these events were waiting.
     updateLeadership()
     for event in events where phase != .stopped {
       switch event {

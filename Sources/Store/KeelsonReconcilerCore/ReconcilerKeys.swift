@@ -49,7 +49,7 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
   /// The maximum length of a key without its prefix.
   public static let keyBytesMax = 4096
 
-  /// Keelson's own keys.
+  /// The prefixes that Keelson reserves for its own keys.
   private static let reservedPrefixes = [
     "/reconcilers/", "/registry/", "/election/", "/nodes/", "/network/", "/cluster/",
     "/allocations/", "/join-tokens/", "/page/",
@@ -73,8 +73,9 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
     (self.isBatch, self.host) = (isBatch, host)
   }
 
-  /// Returns the keys of every reconciler that could write this actual prefix, or a prefix for each
-  /// host below it. One exists if its `binding` has its `bindingValue`.
+  /// Returns the possible configurations of a reconciler that writes to `actual`: with or without
+  /// batch mode, and with or without a prefix for each host. A configuration is in use if the
+  /// store's `binding` key has its `bindingValue`.
   public static func possibleReconcilers(desired: Bytes, actual: Bytes) -> [ReconcilerPrefixes] {
     guard let desired = desired.utf8, let actualText = actual.utf8 else { return [] }
     var locations: [(actual: String, host: String?)] = [(actualText, nil), (actualText, "HOST")]
@@ -95,8 +96,8 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
     Bytes("/reconcilers/\(actual.array.map(percentEncoded).joined())/")
   }
 
-  /// A query for one key of each reconciler whose actual prefix is a prefix or an extension of this
-  /// one.
+  /// A transaction that finds other reconcilers whose actual prefix contains this one or is
+  /// contained in it. Each range returns at most one key.
   var overlapQuery: TxnRequest {
     let encoded = state.prefix(state.count - 1)
     let extensions = [
@@ -112,7 +113,7 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
       })
   }
 
-  /// The key that makes all replicas agree on the desired prefix and the mode.
+  /// The key that records the desired prefix and the mode, so that all replicas use the same ones.
   public var binding: Bytes { Bytes(joining: [state, "desired"]) }
 
   public var bindingValue: Bytes {

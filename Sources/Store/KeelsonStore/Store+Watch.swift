@@ -18,7 +18,7 @@ extension Store {
     let request: WatchCreateRequest
 
     public struct AsyncIterator: AsyncIteratorProtocol {
-      /// Releasing the store would end the watch.
+      /// Retained because deallocating the store would end the watch.
       fileprivate let store: Store
       fileprivate var batches: StoreWatch.AsyncIterator
       fileprivate var pending: ArraySlice<Event> = []

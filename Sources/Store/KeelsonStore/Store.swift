@@ -169,7 +169,7 @@ public final class Store: Sendable {
   func performRequest<Value>(_ body: (StoreClient) async throws -> Value) async throws(Failure)
     -> Value
   {
-    // Releasing the store would cancel the request.
+    // Keep the store alive, because deallocating it would cancel the request.
     defer { withExtendedLifetime(self) {} }
     do {
       return try await body(client)

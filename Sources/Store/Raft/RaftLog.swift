@@ -30,8 +30,8 @@ struct RaftLog {
   static let entryOverheadBytes = 64
 
   /// Creates the log from the recovered state. Entries with a lower term than the snapshot are
-  /// discarded: they cannot follow a committed entry, so a crash left them from a log that the
-  /// snapshot replaced.
+  /// discarded. They cannot follow a committed entry, so they belong to a log that the snapshot
+  /// replaced just before a crash.
   init(recovered: RecoveredState) {
     base = recovered.snapshot.last
     configurations = [

@@ -40,7 +40,8 @@ extension RaftNode {
     var sender: NodeID?
     switch message.body {
     case .preVote, .preVoteResponse(granted: true):
-      // These messages carry a term that no node has started yet.
+      // These messages carry the term of a proposed election that has not started, so the term is
+      // not adopted.
       return true
     case .vote(_, let isTransfer):
       // A removed member must not disrupt nodes that have an active leader (thesis §4.2.3).

@@ -79,8 +79,9 @@ extension RaftNode {
     }
   }
 
-  /// A probe is repeated at every heartbeat, so a large one would saturate a slow link. A small one
-  /// carries its entries, which saves a round trip after an election.
+  /// The maximum payload size of a probe. A probe is repeated at every heartbeat, so a large one
+  /// would saturate a slow link. Small entries are still included, which saves a round trip after
+  /// an election.
   private static let probeBytesMax = 4 << 10
 
   /// Sends the entries that the peer is missing, up to its in-flight limit.

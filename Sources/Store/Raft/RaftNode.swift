@@ -173,7 +173,8 @@ public struct RaftNode: Sendable {
     switch state {
     case .follower(let followerState):
       guard followerState.leader == peer else { return }
-      // This also ends the leader lease, so this node now grants the pre-votes of other nodes.
+      // Starting a pre-vote also ends the leader lease, so this node can grant the pre-votes of
+      // other nodes.
       startPreVote(into: &effects)
     case .preCandidate, .candidate:
       break

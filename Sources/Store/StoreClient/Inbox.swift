@@ -83,7 +83,8 @@ final class ResultQueue<Element: Sendable>: Sendable {
   private func add(_ element: Element) {
     if let reader = state.value.reader.take() { return reader(.success(element)) }
     state.value.elements.append(element)
-    // Pause repeatedly, because a watch that resumed on another connection is not paused there yet.
+    // Pause again at each multiple of the limit, because a watch that has reconnected is not paused
+    // on its new connection.
     if state.value.elements.count.isMultiple(of: BufferLimits.elements) { setPaused(true) }
   }
 

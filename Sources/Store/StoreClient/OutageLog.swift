@@ -11,7 +11,7 @@ struct ConnectionOutageLogger {
   /// The error for the next line.
   private var cause: ConnectionFailure?
 
-  /// The delay of the first line, which is long enough for a member to restart.
+  /// The delay before an outage is first logged, which is long enough for a member to restart.
   private static let gracePeriod: Duration = .seconds(3)
   private static let interval: Duration = .seconds(60)
 

@@ -131,7 +131,8 @@ public final class StoreClient: Sendable {
   public func rangeStream(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
     var reader = ProtobufReader(try await send(.rangeStream(request)))
     var merged = RangeResponse()
-    // Decoding a RangeStreamResponse would copy all earlier keys for each message.
+    // Merge the messages here, because decoding them as one RangeStreamResponse would copy all
+    // earlier keys for each message.
     do throws(ProtobufError) {
       while let field = try reader.nextField() {
         guard field.number == 1 else {
@@ -242,7 +243,8 @@ public final class StoreClient: Sendable {
     try await call(.auth(Request.method, request))
   }
 
-  /// Returns a token for a stream that the core does not manage, or nil if none is needed.
+  /// Returns an auth token for a stream that `ClientCore` does not manage, or nil if none is
+  /// needed.
   private func fetchAuthToken() async throws(StoreError) -> String? {
     guard let login = configuration.login else { return configuration.token }
     do throws(StoreError) {

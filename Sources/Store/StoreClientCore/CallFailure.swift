@@ -25,8 +25,9 @@ extension CallFailure {
     }
   }
 
-  /// Returns the connection error to report, given that of the earlier attempts. The last attempt
-  /// may have too little time to connect, which must not hide an error such as a bad certificate.
+  /// Returns the connection error to report. `earlier` is the error of the previous attempts. It is
+  /// preferred to a connection timeout, because the last attempt may have had too little time to
+  /// connect, and that must not hide an error such as a bad certificate.
   public func connectionFailureToReport(after earlier: ConnectionFailure?) -> ConnectionFailure? {
     switch self {
     case .notSent(let failure), .lost(let failure):

@@ -27,14 +27,15 @@ struct AuthTokenUsage: Sendable {
 extension ClientCore {
   /// The ID of the client's own Authenticate call. Callers count their IDs from 0.
   static let authenticationID = StoreCallID(.max)
-  /// The limit on retries with a new token. A request can cause the error itself: `UserAdd` with
-  /// an empty name fails with "user name is empty".
+  /// The maximum number of retries with a new token. A limit is needed because the request itself
+  /// can cause a token error: `UserAdd` with an empty name fails with "user name is empty".
   private static let rejectionsMax = 4
 
   /// The value of the `token` metadata for every `call` and `open` effect except Authenticate.
   public var token: String? { authentication.token }
 
-  /// Delays the attempt after `stream` until there is a token. Returns false if none is needed.
+  /// If a token is needed, requests one, postpones the attempt that follows `stream` until it
+  /// arrives, and returns true.
   mutating func deferUntilTokenAvailable(after stream: StreamID) -> Bool {
     guard authentication.needsToken, let login = configuration.login else { return false }
     authentication.waiting.append(stream)
@@ -67,7 +68,8 @@ extension ClientCore {
       }
     case .failure(.status(.authNotEnabled)): storeAuthentication(token: nil)
     case .failure(.timedOut(let cause)):
-      // Each call has its own deadline, and a watch has none, so they try again.
+      // The waiting calls and watches retry after an Authenticate timeout, because each call has
+      // its own deadline and watches have none.
       for stream in waiting {
         if case .call(let id) = stream.owner, let cause { calls[id]?.cause = cause }
       }

@@ -13,7 +13,7 @@ struct OpenCall: Sendable {
   var hasRenewed = false
   var delay: RetryBackoff
   var attempt: UInt32 = 0
-  /// The endpoint counter and the time when the current attempt was sent.
+  /// The value of `ClientCore.endpointCounter` when the current attempt was sent.
   var endpointCounter = 0
   var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
@@ -22,7 +22,7 @@ struct OpenCall: Sendable {
 }
 
 extension ClientCore {
-  /// The range of `renewalTimeout`.
+  /// The lower and upper bounds of `renewalTimeout`.
   static let renewalTimeouts = Duration.seconds(2)...Duration.seconds(8)
 
   mutating func startCall(_ id: StoreCallID, _ request: UnaryRequest, renewing lease: Int64?) {
@@ -39,7 +39,8 @@ extension ClientCore {
   {
     let previous = StreamID(owner: .call(id), attempt: call.attempt)
     if call.request.method != .authenticate, deferUntilTokenAvailable(after: previous) {
-      // The call times out even if Authenticate is still running then.
+      // Schedule a retry at the deadline, so that the call times out even if Authenticate has not
+      // finished.
       return scheduleRetry(previous, remaining)
     }
     call.attempt += 1
@@ -62,7 +63,8 @@ extension ClientCore {
     }
   }
 
-  /// Retries a call after the delay that follows the attempt `stream`, or fails it at its deadline.
+  /// Sends a call's next attempt, or fails the call if its deadline has passed. `stream` identifies
+  /// the previous attempt.
   mutating func retry(_ id: StoreCallID, after stream: StreamID) {
     guard var call = calls[id], call.attempt == stream.attempt else { return }
     let remaining = call.deadline - now
@@ -125,7 +127,7 @@ extension ClientCore {
     case .retry:
       let delay = call.delay.next()
       calls[id] = call
-      // At the deadline, the retry fails the call instead.
+      // Do not wait beyond the deadline. A retry at the deadline fails the call with a timeout.
       scheduleRetry(stream, min(delay, max(.zero, call.deadline - now)))
     }
   }
@@ -141,7 +143,8 @@ extension ClientCore {
 
   // MARK: - Lease keep-alive
 
-  /// A renewal is a write. If all disks are slow, no member would respond within a fixed timeout.
+  /// Sets the renewal timeout to twice the observed latency, within its bounds. A renewal is a
+  /// write, so if all disks are slow, no member would respond within a fixed timeout.
   private mutating func adaptRenewalTimeout(
     to result: Result<Bytes, CallFailure>, after elapsed: Duration
   ) {

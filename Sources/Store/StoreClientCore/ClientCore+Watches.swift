@@ -7,10 +7,10 @@ struct OpenWatch: Sendable {
   var cursor: WatchCursor
   var delay: RetryBackoff
   var attempt: UInt32 = 0
-  /// The endpoint counter when the current attempt was sent.
+  /// The value of `ClientCore.endpointCounter` when the current attempt was sent.
   var endpointCounter = 0
-  /// Whether the member has created the watch on the current stream. Before that, it would respond
-  /// to a progress request too early, because the stream has no watch.
+  /// Whether the member has confirmed the watch's creation on the current stream. Progress requests
+  /// wait for this, because the member would respond too early on a stream without a watch.
   var isCreated = false
   /// Whether a stream is open. Otherwise, the watch waits for a token or for its next attempt.
   var hasStream = false
@@ -29,7 +29,7 @@ extension ClientCore {
     openStream(id, after: StreamID(owner: .watch(id), attempt: 0))
   }
 
-  /// Opens the watch's next stream after the attempt `stream`.
+  /// Opens a new stream for the watch. `stream` identifies the previous attempt.
   mutating func openStream(_ id: StoreWatchID, after stream: StreamID) {
     guard var watch = watches[id], watch.attempt == stream.attempt else { return }
     if deferUntilTokenAvailable(after: stream) { return }

@@ -97,7 +97,7 @@ public struct ClientCore: Core {
   var authentication: ClientAuthState
   /// Incremented at each failover. Modulo the endpoint count, it is the endpoint in use.
   private(set) var endpointCounter: Int
-  /// The endpoint at which a call last timed out, until another call has succeeded.
+  /// The endpoint at which a call last timed out. It is cleared when a later call succeeds.
   var timedOutEndpoint: Int?
   /// How long a lease renewal waits for a member before it tries the next one.
   var renewalTimeout = ClientCore.renewalTimeouts.lowerBound

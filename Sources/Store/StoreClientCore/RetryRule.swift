@@ -32,7 +32,7 @@ public enum RetryRule: Hashable, Sendable {
 /// The backoff between attempts.
 struct RetryBackoff: Hashable, Sendable {
   private var failures = 0
-  /// Every endpoint is tried once before any wait.
+  /// The number of attempts without a delay, which lets every endpoint be tried once.
   private let immediateAttempts: Int
 
   init(endpoints: Int) {

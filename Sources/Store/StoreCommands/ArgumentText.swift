@@ -16,7 +16,8 @@ public enum ArgumentEncoding {
       if let scalar, !(escapes ~= scalar.value) {
         text.append(scalar)
       } else {
-        // A genuine private-use scalar of the range is escaped byte by byte too.
+        // Escape invalid bytes. A valid scalar in the `escapes` range is also escaped byte by byte,
+        // so that it is not mistaken for an escape.
         for byte in rest.prefix(length) {
           if let escape = Unicode.Scalar(0x10FF00 + UInt32(byte)) { text.append(escape) }
         }

@@ -6,7 +6,7 @@ public struct ClientConfiguration: Hashable, Sendable {
   public var endpoints: [String]
   public var credentials: StoreCredentials
   public var options: StoreClientOptions
-  /// A line for standard error, if the endpoints may not be the ones that the user expects.
+  /// A warning for standard error, set if the endpoints may not be the ones that the user expects.
   public var notice: String?
 
   /// Declares the flags that all store client commands accept.
@@ -43,12 +43,12 @@ public struct ClientConfiguration: Hashable, Sendable {
     "dial-timeout", "command-timeout", "keepalive-time", "keepalive-timeout", "write-out", "hex",
   ]
 
-  /// `host` is searched for the endpoints and certificates that the flags do not give.
-  /// `discovered` replaces `--endpoints`.
+  /// Creates the configuration from flags. Endpoints and certificates that the flags do not specify
+  /// are looked up on `host`. If `discovered` is set, it replaces `--endpoints`.
   public init(
     _ values: FlagValues, discovered: [String]? = nil, host: LocalStoreFinder.HostEnvironment = .process
   ) throws(CommandFailure) {
-    // Lists are often written with spaces.
+    // Accept spaces as separators too, because users often write them in lists.
     endpoints =
       discovered ?? values.text("endpoints").split { $0 == "," || $0 == " " }.map(String.init)
     credentials = StoreCredentials(

@@ -150,8 +150,8 @@ extension CommandSession {
       do throws(StoreError) {
         return try await client.memberList()
       } catch .timedOut {
-        // Without a quorum, the user still needs to query the endpoints. One member's list may be
-        // stale, so it is only the fallback.
+        // The cluster may have no quorum, but the user still needs to query the endpoints. A
+        // serializable read may return a stale list, so it is only the fallback.
         return try await client.memberList(linearizable: false)
       }
     }

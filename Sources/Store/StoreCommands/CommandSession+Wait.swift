@@ -3,7 +3,7 @@ import EtcdAPI
 import StoreClient
 
 extension CommandSession {
-  /// Returns once the range of a `get --wait` has a key.
+  /// Waits until at least one key exists in the request's range, for `get --wait`.
   func awaitKey(of request: RangeRequest, _ values: FlagValues) async throws(CommandFailure) {
     guard request.revision == 0 else {
       throw CommandFailure(.badArguments, "--wait cannot be used with --rev")

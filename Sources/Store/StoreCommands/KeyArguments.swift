@@ -3,7 +3,7 @@ import EtcdAPI
 
 /// The flags of `get`, `put` and `del`, and the requests built from them. Also used by `txn`.
 enum KeyCommandArguments {
-  /// A range request and its output option.
+  /// A range request, and whether only its values are printed.
   struct GetOptions: Hashable, Sendable {
     var request: RangeRequest
     var valueOnly: Bool

@@ -128,7 +128,8 @@ extension CommandSession {
     try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
   }
 
-  /// Rejects the table format, which only members and endpoints have, before anything is changed.
+  /// Throws if the output format is `table`, which only member and endpoint commands support. Call
+  /// it before changing anything.
   func rejectTableFormat() throws(CommandFailure) {
     if printer.style.format == .table { throw printer.style.format.unsupported }
   }

@@ -12,7 +12,7 @@ import Linux
 public struct LocalStoreFinder: Hashable, Sendable {
   public private(set) var endpoints = Self.memberEndpoints
   public let file: ClientConfigurationFile?
-  /// A line for standard error, if the user may expect a different store.
+  /// A warning for standard error, set if the user may expect a different store.
   public private(set) var notice: String?
 
   /// The default client addresses of three members on one host.
@@ -107,7 +107,7 @@ public struct LocalStoreFinder: Hashable, Sendable {
       if let socket { try epoll.add(socket, readiness, data: 0) }
       try epoll.wait(milliseconds: Int32(timeout.milliseconds), into: &events)
     } catch {
-      // The wait only ends early, and callers check their condition afterwards.
+      // An error only ends the wait early, and callers check their condition afterwards.
     }
   }
 }

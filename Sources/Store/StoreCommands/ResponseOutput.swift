@@ -3,7 +3,7 @@ import EtcdAPI
 import JSON
 import Protobuf
 
-/// A small response in each output format.
+/// The output of a small response, prepared in every output format.
 struct FormattedResponse {
   var simple: Bytes
   /// The JSON object, which starts with the header.

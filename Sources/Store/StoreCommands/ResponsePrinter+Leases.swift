@@ -27,7 +27,7 @@ extension ResponsePrinter {
     }
   }
 
-  /// `withKeys` is whether the lease's keys were requested.
+  /// Prints a lease's TTL. `withKeys` is true if the lease's keys were requested.
   func render(
     _ response: LeaseTimeToLiveResponse, withKeys: Bool, into out: inout ByteBuffer
   ) throws(CommandFailure) {

@@ -133,7 +133,7 @@ struct ResponsePrinter: Sendable {
 }
 
 extension Event.EventType {
-  /// As Go prints the enum.
+  /// The name that Go prints for this enum value.
   var goText: String {
     switch self {
     case .put: "PUT"
@@ -144,7 +144,7 @@ extension Event.EventType {
 }
 
 extension AlarmType {
-  /// As Go prints the enum.
+  /// The name that Go prints for this enum value.
   var goText: String {
     switch self {
     case .none: "NONE"

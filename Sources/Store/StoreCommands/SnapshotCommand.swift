@@ -41,7 +41,7 @@ private final class PartialBackupFile {
 
   deinit {
     guard !isComplete else { return }
-    // The earlier failure is the one to report.
+    // Ignore an error here, so that the original failure is the one reported.
     try? Files.remove(path + ".part")
   }
 

@@ -20,7 +20,8 @@ struct WatchArguments: Hashable, Sendable {
       "progress-notify", .boolean, help: "request periodic progress notifications from the server")
   }
 
-  /// Without operands, the key and range end come from etcdctl's variables in `environment`.
+  /// Parses the arguments. Without operands, the key and range end come from `ETCDCTL_WATCH_KEY`
+  /// and `ETCDCTL_WATCH_RANGE_END` in `environment`.
   init(
     _ values: FlagValues, program: [String], environment: [String: String] = [:]
   ) throws(CommandFailure) {

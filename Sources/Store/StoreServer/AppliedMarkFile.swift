@@ -16,8 +16,9 @@ final class AppliedMarkFile {
   let previous: AppliedEntryMark?
   private let directory: String
   private let logger: Logger
-  /// Opened at the first write, when the directory is certain to belong to a member. Nil if tmpfs
-  /// is unavailable, in which case a restart after a kill must wait for a leader.
+  /// The tmpfs file that holds the mark. It is opened at the first write, when the data directory
+  /// is known to belong to a member. Nil if tmpfs is unavailable, in which case a member that is
+  /// killed and restarted must wait for a leader.
   private lazy var page = openSharedMemoryPage()
   private var last: AppliedEntryMark?
   /// The slot for the next mark. The other slot holds the latest one.
@@ -41,8 +42,9 @@ final class AppliedMarkFile {
   }
 
   /// Returns the path of the tmpfs file, or nil if the directory has no member yet. The name
-  /// includes the directory's inode and the member's creation time, because the mark of another
-  /// member, a copy or a predecessor would declare uncommitted entries committed.
+  /// includes the directory's inode and the member's creation time. This prevents using the mark of
+  /// another member, of a copy of the directory, or of an earlier member in it, which could cause
+  /// uncommitted entries to be treated as committed.
   static func sharedMemoryPath(of directory: String) -> String? {
     do {
       let (directoryStatus, member) = (

@@ -74,7 +74,8 @@ public struct CallTable: Sendable {
 }
 
 extension EtcdStatus {
-  /// A unary call received a second request (grpc-go: cardinality violation).
+  /// The status for a unary call that receives a second request (a cardinality violation in
+  /// grpc-go).
   static let tooManyMessages = EtcdStatus(
     code: 13, text: "grpc: a unary call has exactly one request message")
   static let noMessage = EtcdStatus(

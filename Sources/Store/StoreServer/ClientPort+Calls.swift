@@ -34,9 +34,9 @@ extension ClientPort {
     owner?.metrics.recordCallStart(method)
   }
 
-  /// Whether an election is likely to end soon. Clients treat "no leader" as final, and etcd does
-  /// not send it then: its followers notice a dead leader only after an election timeout, and it
-  /// opens its port only once it has a leader.
+  /// Whether a leader is likely to be elected soon. Clients treat a "no leader" error as final, and
+  /// etcd does not return it during a short election: etcd's followers notice a dead leader only
+  /// after an election timeout, and etcd opens its client port only once it has a leader.
   private func expectsLeaderSoon(_ owner: StoreServer) -> Bool {
     let electionTicks = owner.configuration.electionTicks
     guard !owner.stats.isCatchingUp else { return ticksWithoutLeader < 3 * electionTicks }
@@ -144,7 +144,8 @@ extension ClientPort {
     var newIdentity = ClientIdentity(
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
-    // No certificate may impersonate the store's own identity, which needs no user.
+    // A certificate that matches the store's internal identity is treated as a user, so that it
+    // cannot impersonate that identity, which needs no user.
     if certificateNamesUser(newIdentity) || newIdentity == .store { newIdentity.user = .certificate }
     identities[certificate] = newIdentity
     return newIdentity

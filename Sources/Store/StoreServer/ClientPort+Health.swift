@@ -44,7 +44,8 @@ extension ClientPort {
     }
   }
 
-  /// Returns whether a request names the whole server. Ends the call if the request is malformed.
+  /// Returns whether a health request names the whole server or the KV service. If the request is
+  /// malformed, ends the call and returns nil.
   private func isKnownService(in message: Bytes, on stream: HTTPStreamID) -> Bool? {
     do {
       let service = try HealthCheckRequest(decoding: message).service

@@ -53,8 +53,9 @@ extension ClientPort {
   /// Writes to a call that stays open, and notifies the core if the client reads too slowly.
   private func writeToCall(to origin: RequestOrigin, grpc: (HTTPServer) -> Void, json: () -> Void) {
     guard calls.method(of: origin) != nil, let server else { return }
-    // An HTTP/1.1 connection can become congested between writes, when its output is encrypted. The
-    // core is therefore notified after every gateway write, not only after a change.
+    // An HTTP/1.1 connection can become congested between writes, while its output is being
+    // encrypted. So the core is notified after every congested gateway write, not only when the
+    // congestion starts.
     var isCoreInformed = false
     if isGatewayCall(origin) {
       json()

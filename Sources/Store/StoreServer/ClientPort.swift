@@ -43,7 +43,8 @@ final class ClientPort: HTTPServerDelegate {
   var ticksWithoutLeader = 0
   /// Whether the member's disk is not responding, and clients must use another member.
   var redirectsClients = false
-  /// A strong reference until `close`, because each use of an unowned reference is costly.
+  /// The server that owns this port. The reference is strong until `close`, because each use of an
+  /// unowned reference is costly.
   private(set) var owner: StoreServer?
   private(set) var server: HTTPServer?
   /// The server of `--listen-metrics-urls`.
@@ -64,7 +65,8 @@ final class ClientPort: HTTPServerDelegate {
     messageBytesMax = configuration.requestBytesMax + (512 << 10)
     var limits = HTTPServerLimits()
     limits.messageBytesMax = messageBytesMax
-    // Base64 and field names make JSON longer than its message.
+    // Allow twice the size, because Base64 and field names make JSON longer than the protobuf
+    // encoding.
     limits.bodyBytesMax = 2 * messageBytesMax
     limits.http2.concurrentStreamsMax = configuration.streamsPerConnectionMax
     (limits.keepAliveInterval, limits.keepAliveTimeout) = configuration.keepAlive.values

@@ -1,7 +1,8 @@
 import EventLoop
 import Synchronization
 
-/// Gauges with two labels, which are 1 for the elements of a set and 0 for its former elements.
+/// A set of label pairs, exported as gauges. A pair's gauge is 1 while the pair is in the set, and
+/// 0 after it is removed.
 final class SetMembershipGauges: Sendable {
   private let name: String
   private let help: String

@@ -37,7 +37,7 @@ struct HealthWatches {
     return ticksSinceProbe >= period && beginProbe()
   }
 
-  /// Records the result of a probe, and returns the calls for which it is a change.
+  /// Records the result of a probe, and returns the calls that were last sent a different status.
   mutating func recordProbeResult(_ status: Status) -> [HTTPStreamID] {
     isProbing = false
     let changed = sent.filter { $0.value != status && $0.value != .serviceUnknown }.map(\.key)

@@ -236,7 +236,7 @@ final class StoreMetrics: Sendable {
     }
   }
 
-  /// etcd's dashboards select calls by this label.
+  /// Returns the gRPC call type of a method, a label that etcd's dashboards filter by.
   private static func grpcTypeLabel(of method: RPCMethod) -> String {
     method.isStream ? "bidi_stream" : method.isServerStream ? "server_stream" : "unary"
   }

@@ -37,7 +37,7 @@ final class StoreServer: PeerTransportDelegate {
   private var hasFoundDamageAtExit = false
   private var notification = SystemdNotifier()
   private var lastTick: Instant?
-  /// The member's counts after the previous step.
+  /// The member's counts of applied commands and served ranges after the previous step.
   private var appliedCommandCount: UInt64 = 0
   private var servedRangeCount: UInt64 = 0
 
@@ -71,7 +71,7 @@ final class StoreServer: PeerTransportDelegate {
   private enum Timeouts {
     /// How long a shutdown waits for a new leader, in election timeouts.
     static let leaderTransferElections = 2
-    /// As in etcd, a longer sync is logged.
+    /// The duration above which a disk sync is logged as slow, as in etcd.
     static let slowSync = Duration.seconds(1)
   }
 
@@ -167,7 +167,8 @@ final class StoreServer: PeerTransportDelegate {
     guard commands + ranges > 0 else { return }
     appliedCommandCount += commands
     servedRangeCount += ranges
-    // Reading the clock for each request would cost as much as a small request.
+    // Record the step's average, because reading the clock for each request would cost as much as
+    // serving a small request.
     let average = Double(duration.nanoseconds) / 1e9 / Double(commands + ranges)
     if commands > 0 { metrics.applySeconds.observe(average, times: commands) }
     if ranges > 0 { metrics.rangeSeconds.observe(average, times: ranges) }
@@ -404,7 +405,8 @@ final class StoreServer: PeerTransportDelegate {
     let directory = configuration.dataDirectory
     do {
       try dependencies.wal?.createLinkAndIDFiles()
-      // The member's disk thread has descriptors of files that may have been deleted.
+      // Use a new disk thread, because the member's thread holds descriptors of files that may have
+      // been deleted.
       let disk = try DiskThread(root: directory, loop: loop) { _, _ in }
       defer { disk.close() }
       try host.core.rewriteFiles(on: disk)

@@ -21,7 +21,7 @@ struct ClusterClock {
   /// Cluster time in milliseconds; never decreases.
   mutating func milliseconds(at instant: Instant) -> UInt64 {
     let elapsed = max(0, (instant - start).milliseconds)
-    // The base comes from other members, so the sum is clamped.
+    // Clamp the sum, because the base comes from other members and could cause an overflow.
     let (sum, isOverflow) = base.addingReportingOverflow(UInt64(elapsed))
     last = max(last, isOverflow ? .max : sum)
     return last

@@ -17,10 +17,10 @@ struct LeaseExpiryClock {
   private var lastAvailable: Instant?
   private var lastCommit = LogIndex.zero
   private var graceEnd: Instant?
-  /// When the latest outage ended, whether it counted or not.
+  /// When the latest outage ended, whether or not it paused the clock.
   private var lastOutageEnd: Instant?
 
-  /// The TTL of node heartbeats and of election keys.
+  /// The maximum grace period, which equals the TTL of node heartbeats and of election keys.
   private static let graceMax = Duration.seconds(10)
 
   mutating func advance(

@@ -98,7 +98,8 @@ public struct MemberConfiguration: Sendable {
   /// timeouts.
   public var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
 
-  /// The election timeout. Every step needs it, and `Duration`'s own `*` runs slow generic code.
+  /// The election timeout. It is computed from attoseconds, because every step needs it and
+  /// `Duration`'s `*` operator runs slow generic code.
   var electionTimeout: Duration {
     Duration(attoseconds: heartbeat.attoseconds * Int128(electionTicks))
   }

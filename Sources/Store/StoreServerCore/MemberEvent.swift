@@ -36,8 +36,8 @@ public enum MemberEffect: Sendable {
   case disk([DiskOperation], DiskToken)
   /// Send one frame. Its chunks may share storage with other frames and with the log.
   case send([Bytes], to: NodeID)
-  /// Immediately store the mark where it survives the process. Later effects expose the state that
-  /// it records.
+  /// Immediately store the mark so that it survives the process, because the effects that follow
+  /// expose the recorded state to clients.
   case mark(AppliedEntryMark)
   case reply(ReplyBatch)
   /// Run this job on another thread.
@@ -61,10 +61,11 @@ public enum MemberReport: Equatable, Sendable {
   case checkpointed(LogIndex, bytes: UInt64)
   /// A peer needs compacted entries, and was offered a checkpoint at this index or later.
   case snapshotOffered(to: NodeID, LogIndex)
-  /// A file of a snapshot is durable. `StoreMember.mapReceived` frees its memory.
+  /// A received segment file of a snapshot is durable. Call `StoreMember.mapReceived` to free the
+  /// copy in memory.
   case segmentReceived(SegmentID, FilePath)
   case snapshotInstalled(LogIndex)
-  /// A stall has started, or has ended if it is nil.
+  /// A stall has started, or the stall has ended if the value is nil.
   case stallChanged(StallReason?)
   case authChanged(AuthAuditEntry)
   case roundTrip(to: NodeID, Duration)

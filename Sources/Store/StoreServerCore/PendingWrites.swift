@@ -13,8 +13,8 @@ struct PendingWrites {
     /// One message on a LeaseKeepAlive stream.
     case keepAlive(RequestOrigin)
     case memberChange(RequestOrigin, MemberChange)
-    /// A write that exceeded the quota. The alarm is proposed instead, and the write fails once it
-    /// is active.
+    /// A write that exceeded the quota. A NOSPACE alarm is proposed instead, and the write fails
+    /// once the alarm is active.
     indirect case overQuota(Client)
     /// A step of a call to the Lock or Election service.
     case lock(RequestOrigin)

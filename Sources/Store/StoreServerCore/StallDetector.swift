@@ -8,7 +8,7 @@ public enum StallReason: Hashable, Sendable {
   case disk
   /// A write to this member's disk is overdue, and other members can serve its clients.
   case ownDisk
-  /// The log has entries that a quorum does not commit.
+  /// The log has entries that a quorum has not committed in time.
   case commit
 
   /// The error status for health checks and rejected requests.
@@ -40,7 +40,8 @@ struct StallDetector {
   private var diskTicks = 0
   private var commitIndex = LogIndex.zero
   private var commitTicks = 0
-  /// The last log index when the current measurement of the other members' disks started.
+  /// The last log index at the start of the current test of whether the other members can still
+  /// commit entries.
   private var measuredFrom: LogIndex?
 
   /// `timeoutTicks` is the election timeout, but at least one second.
@@ -48,7 +49,8 @@ struct StallDetector {
     self.timeoutTicks = timeoutTicks
   }
 
-  /// Counts a tick. Returns true if a leader must propose an entry to measure the other disks.
+  /// Handles a tick. Returns true if this member is the leader and must propose an entry to test
+  /// how fast the other members' disks are.
   mutating func tick(_ member: Observation) -> Bool {
     if member.diskRequest == nil || member.diskRequest != diskRequest {
       (diskRequest, diskTicks, measuredFrom, stall) = (member.diskRequest, 0, nil, nil)
@@ -59,8 +61,9 @@ struct StallDetector {
     commitTicks = isWaiting && member.commitIndex == commitIndex ? commitTicks + 1 : 0
     commitIndex = member.commitIndex
 
-    // An election needs two syncs within its timeout. If all disks are slow, a new leader could
-    // not be elected, so the others must commit a new entry within half of that time.
+    // An election needs two syncs within the election timeout, so no new leader could be elected if
+    // all disks are slow. The other members therefore count as fast only if they commit a new entry
+    // within half of that timeout.
     let areOthersFast = measuredFrom.map { member.commitIndex > $0 } ?? false
     let isLeftBehind = member.hasLeader && !member.isLeader && diskTicks >= 7 * timeoutTicks
     if stall == .ownDisk || areOthersFast || isLeftBehind {

@@ -7,8 +7,8 @@ import Raft
 extension StoreMember {
   /// Applies committed entries in order, up to the limit for one step.
   mutating func applyCommitted() {
-    // A step that continues a long deletion applies nothing else, so that waiting reads are served
-    // when it ends.
+    // A step that continues a long deletion applies nothing else, so that waiting reads can be
+    // served as soon as the deletion ends.
     guard !keySpace.isApplying else { return apply(batch: nil) }
     var bytes = 0
     while applied.index < raft.commitIndex, bytes < configuration.limits.appliedBytesPerStep {
@@ -96,7 +96,8 @@ extension StoreMember {
   private mutating func sendResponses(_ outcomes: AppliedOutcomes) {
     for item in outcomes.items {
       guard let write = pendingWrites.remove(item.request) else { continue }
-      // A write of this process was committed after everything that earlier processes applied.
+      // This write came from the current process, so it was committed after every entry that
+      // earlier processes applied.
       catchUp.recordLeaderIndex(applied.index)
       switch item.result {
       case .response(let bytes):
@@ -139,9 +140,11 @@ extension StoreMember {
       return
     }
     updateNoSpaceAlarm()
-    // Leases expire during apply, so an empty batch advances the cluster time when one is due.
+    // Leases expire only when a batch is applied, so propose an empty batch to advance the cluster
+    // time when a lease is due.
     let isLeaseDue = keySpace.nextLeaseExpiryMilliseconds.map { $0 <= milliseconds } ?? false
-    // Members estimate TTLs from the time of the last batch, which is wrong during a pause.
+    // Members estimate TTLs from the time since the last batch, and that estimate is wrong while
+    // the lease clock is paused.
     let areTTLsStale = leaseClock.isPaused && now.instant - appliedAt >= .seconds(1)
     if proposalQueue.isEmpty, isLeaseDue || areTTLsStale, applied.index == raft.lastIndex {
       _ = proposeBatch([])
@@ -162,15 +165,15 @@ extension StoreMember {
     ).encoded
     let published = keySpace.memberAttributes.first { $0.member == configuration.id }
     if published?.record == record { return }
-    // From now on peers may know this member from the current process, so ignore late bootstrap
-    // check responses.
+    // Peers may now know this member from the attributes that this process publishes, so ignore
+    // late bootstrap check responses.
     bootstrapCheck.finish()
     proposeSystemWrite(.attributes, .memberAttributes, record)
   }
 
-  /// Proposes the configured certificate roles if the cluster has none. Followers wait first, and
-  /// step in because the leader may have no document. Once roles are applied, no member replaces
-  /// them automatically.
+  /// Proposes the configured certificate roles if the cluster has none. The leader proposes them
+  /// immediately. A follower does so after a delay, because the leader may have no roles
+  /// configured. Once roles are applied, no member replaces them automatically.
   mutating func proposeInitialCertificateRoles() {
     guard lacksCertificateRoles, let document = configuration.certificateRoles,
       raft.leader != nil, !systemProposals.isPending(.roles, pendingWrites)

@@ -29,16 +29,18 @@ extension StoreMember {
     }
   }
 
-  /// Whether the state is newer than this member's first contact with a leader.
+  /// Whether this member has caught up with a leader before, which is the case if the applied state
+  /// contains its own attributes.
   private var hasCaughtUpBefore: Bool {
     keySpace.memberAttributes.contains { $0.member == configuration.id }
       || configuration.wal.plantedBug.is(.newMemberServes)
   }
 
-  /// Whether a serializable read is served before the member has caught up.
+  /// Whether a serializable read may be served before the member has caught up.
   ///
-  /// Operators need the status of a member that cannot join. But the clients of a member that does
-  /// join should not see revision 1, so a new member waits almost as long as a request may take.
+  /// Operators need the status of a member that cannot join. However, clients of a member that is
+  /// about to join should not see revision 1, so a new member delays status requests for almost the
+  /// whole request timeout.
   func canServeBeforeCatchUp(_ query: WaitingRead.Query) -> Bool {
     if case .members = query { return true }
     guard case .status = query else { return false }

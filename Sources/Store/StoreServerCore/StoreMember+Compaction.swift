@@ -4,7 +4,8 @@ import KVStore
 
 /// Releases the space of compacted history, one slice per step.
 extension StoreMember {
-  /// A member of an older format could not read a snapshot whose segments have holes.
+  /// The log format that introduced segments with holes (see `LogSegment`). A member that supports
+  /// only older formats cannot read a snapshot that contains them.
   private static let formatWithHoles: UInt64 = 3
 
   /// Whether compaction can continue. It pauses while a peer fetches the segments that it would
@@ -24,8 +25,9 @@ extension StoreMember {
     defragmenting = []
   }
 
-  /// Requests a checkpoint, because rewritten segments stay in memory and their old files on disk
-  /// until the next one. An idle store would wait a long time for that.
+  /// Reports the compaction and requests a checkpoint. Until the next checkpoint, rewritten
+  /// segments stay in memory and their old files stay on disk, which could take a long time in an
+  /// idle store.
   private mutating func finishCompaction() {
     output.report(.compacted(revision: keySpace.compactRevision))
     let current = Set(keySpace.segments)

@@ -1,7 +1,8 @@
 import Base
 import Raft
 
-/// A member that has just started campaigns immediately, and again whenever a peer connects.
+/// The state of campaigning at startup: a member starts a pre-vote immediately, and again whenever
+/// a peer connects.
 ///
 /// Raft would first wait for an election timeout, which would delay a restarted cluster by a second
 /// or two. A pre-vote does not disrupt an existing leader (thesis §9.6), so campaigning early is

@@ -80,7 +80,8 @@ extension StoreMember {
         try keySpace.writeLeaseListResponse(
           identity: read.identity, header: header, into: &output.reply.buffer)
       case .alarms(let request):
-        // etcd lists alarms through its log, which `etcdctl endpoint health` relies on.
+        // Fail during a stall, because `etcdctl endpoint health` relies on that: etcd lists alarms
+        // through its Raft log.
         if let stall = stalls.stall { return output.end(read.origin, stall.status) }
         try keySpace.writeAlarmResponse(
           request, adding: peerAlarms, identity: read.identity, header: header,

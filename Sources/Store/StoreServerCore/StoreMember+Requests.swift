@@ -37,7 +37,8 @@ extension StoreMember {
   private mutating func handleRequest(
     _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) {
-    // An import must fit etcd's largest put plus its revisions.
+    // Allow extra bytes for an import request, which must hold etcd's largest put plus its revision
+    // numbers.
     let allowance = method == .importApply ? 1 << 10 : 0
     guard body.count <= configuration.limits.requestBytesMax + allowance,
       body.count <= MemberLimits.legacyRequestBytesCeiling + allowance || peersAcceptLargeFrames
@@ -45,7 +46,8 @@ extension StoreMember {
       rejectRequest(origin, method, .requestTooLarge)
       return
     }
-    // Until the certificate roles are applied, the store would allow every request.
+    // Reject requests until the certificate roles are applied, because the store would otherwise
+    // allow everything.
     guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {
       rejectRequest(origin, method, .noLeader)
       return

@@ -13,8 +13,8 @@ extension StoreMember {
     if stalls.stall != before {
       output.report(.stallChanged(stalls.stall))
     } else if stalls.stall == .ownDisk, raft.role == .leader {
-      // Wait one tick after new requests are first rejected, so that pending writes still get a
-      // response.
+      // Transfer leadership one tick after new requests are first rejected, so that pending writes
+      // still get a response.
       transferLeadership()
     }
   }

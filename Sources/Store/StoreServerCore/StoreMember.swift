@@ -150,8 +150,8 @@ public struct StoreMember: ~Copyable, Core {
         || hashCheck.hasWork || hasLateRequests)
   }
 
-  /// Emits the applied mark, before any response that exposes that state. Until the member has
-  /// caught up, the previous process's mark is kept because it may be further.
+  /// Emits the applied mark, before any response that exposes the applied state. Until the member
+  /// has caught up, the previous process's mark is kept, because it may have a higher index.
   private mutating func emitAppliedMark() {
     guard applied != lastMarked, catchUp.isComplete else { return }
     lastMarked = applied
@@ -195,7 +195,8 @@ public struct StoreMember: ~Copyable, Core {
     proposeOrForwardWrites()
     startReadRounds()
     flushLog()
-    // During a long deletion only Raft continues, so that a leader stays the leader.
+    // During a long deletion the key space is not read, but Raft keeps running so that the leader
+    // keeps its leadership.
     let queued = (pendingWrites.nextNumber, reads.addedCount)
     if !keySpace.isApplying { advanceKeySpaceWork() }
     hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
@@ -286,7 +287,8 @@ public struct StoreMember: ~Copyable, Core {
       guard bootstrapCheck.acceptsRaftMessages(from: peer) else {
         return output.send(.bootstrapCheck, to: peer)
       }
-      // A heartbeat's commit index never exceeds what this member has acknowledged as durable.
+      // A heartbeat's commit index never exceeds what this member has acknowledged as durable, so a
+      // higher index than the log's last one means that the disk was rolled back.
       if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
         message.term >= raft.term
       {
@@ -351,7 +353,7 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  /// Submits the next write of a spare segment, if one is needed.
+  /// Submits the next write that preallocates a spare log segment, if one is needed.
   private mutating func prepareSpareLogSegment() {
     if let operations = log.prepareSpareSegment() { output.submit(operations, .spare) }
   }

@@ -12,7 +12,8 @@ struct WALReader {
   private(set) var chain: UInt32 = 0
   private(set) var tornPosition: WALPosition?
   var replay: WALReplay
-  /// The segments to remove: those after the end of the log, and unneeded ones before a gap.
+  /// The segments to remove: those after the end of the log, and unneeded ones that precede a gap
+  /// in the generation numbers.
   private var obsoleteSegments: [UInt64] = []
   /// The nonzero byte ranges of the last segment after the end of the log.
   private var dirtyRanges: [Range<Int>] = []
@@ -191,7 +192,8 @@ struct WALReader {
   ) throws(WALError) {
     var evidence = DurablePositionTracker(durable: durableFloor)
     evidence.scanBatchHeaders(at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
-    // If this segment has no data after the end, it is the next segment's header that is damaged.
+    // If the current segment has no data after the end of the log, the damage is in the next
+    // segment's header.
     var isNextHeaderDamaged = false
     for generation in later {
       let bytes = try loadSegment(generation, disk)
@@ -222,7 +224,7 @@ struct WALReader {
     unconfirmedTail = (start, padding.isEmpty ? present : Bytes(present.array + padding))
   }
 
-  /// The durable position that the headers after the end of the log record.
+  /// The highest durable position that is recorded in any header found after the end of the log.
   private struct DurablePositionTracker {
     var durable: WALPosition
     var isTorn = false
@@ -334,8 +336,8 @@ struct WALReplay {
       }
       setLastEntry(at: entry.id)
     case .reset(let id):
-      // The snapshot was durable before this record was written, so an older checkpoint is missing
-      // data.
+      // The snapshot was durable before this record was written, so a checkpoint that is older than
+      // the record means that data was lost.
       guard id.index <= checkpoint.index else { return false }
       entries.removeAll()
       setLastEntry(at: id)

@@ -53,7 +53,7 @@ public struct WriteAheadLog: Sendable {
     var durableBytes = UInt64(WALSegment.sectorBytes)
   }
 
-  /// A spare that is being filled with zeros.
+  /// A spare segment file that is being filled with zeros.
   private struct SpareSegmentInProgress: Sendable {
     let number: UInt64
     var bytes = 0
@@ -62,7 +62,7 @@ public struct WriteAheadLog: Sendable {
 
   private enum QueuedItem: Sendable {
     case record(WALRecord)
-    /// The end of this request's records.
+    /// The end of the records of the persist request with this sequence number.
     case end(PersistSequence)
   }
 
@@ -367,7 +367,8 @@ public struct WriteAheadLog: Sendable {
   public var segmentCount: Int { segments.count }
 
   /// Returns the operations that recycle or remove the segments whose entries are all at or before
-  /// `index`. They may be lost in a crash, because recovery does not need those segments.
+  /// `index`. It is safe to lose these operations in a crash, because recovery does not need those
+  /// segments.
   public mutating func releaseSegments(through index: LogIndex) -> [DiskOperation] {
     var operations: [DiskOperation] = []
     let index = configuration.plantedBug.is(.logReleasedEarly) ? last.index : index

@@ -92,8 +92,8 @@ private struct MonitoringBundle {
 
   // MARK: - Service
 
-  /// The Service objects. Pods use the EndpointSlice, and the API server's proxy uses the
-  /// ConfigMap.
+  /// The objects that expose the monitor: a Service, an EndpointSlice for pods, and a ConfigMap for
+  /// the API server's proxy.
   private var service: [JSONValue] {
     let service = ObjectAddress("v1", "Service", namespace: namespace, name: "prometheus")
     let proxyConfigMap = ObjectAddress(
@@ -119,7 +119,8 @@ private struct MonitoringBundle {
 
   private var requiresToken: Bool { context.settings["authentication"] == "token" }
 
-  /// The token that the API server's proxy presents after it has authorized a client.
+  /// The objects that hold the token that the API server's proxy sends to the monitor after it has
+  /// authorized a client.
   private var proxyCredentials: [JSONValue] {
     guard requiresToken else { return [] }
     let name = "monitoring-proxy"
@@ -170,8 +171,8 @@ private struct MonitoringBundle {
     }
     return [
       watchRule("", ["nodes", "namespaces", "pods", "services"]),
-      // A monitor in any namespace may reference credentials. Only referenced objects are
-      // requested.
+      // A PodMonitor or ServiceMonitor in any namespace may reference credentials. The process
+      // requests only the referenced objects.
       watchRule("", ["secrets", "configmaps"]),
       watchRule("discovery.k8s.io", ["endpointslices"]),
       watchRule("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"]),

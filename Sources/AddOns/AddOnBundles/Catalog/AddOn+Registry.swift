@@ -98,7 +98,8 @@ private struct RegistryBundle {
   }
 
   private var deployment: JSONValue {
-    // The image name never changes, so the digest annotation triggers the rollout.
+    // The image name never changes, so an annotation with the image digest triggers a rollout when
+    // the image changes.
     let annotations: JSONValue = ["keelson.dev/image-digest": .string(context.image.digest)]
     return registryObjectAddress("apps/v1", "Deployment").makeObject([
       "spec": [
@@ -135,7 +136,8 @@ private struct RegistryBundle {
       "name": "registry", "image": .string(context.image.name), "imagePullPolicy": "Never",
       "command": .array(command.map(JSONValue.string)),
       "resources": ["requests": ["cpu": "10m", "memory": "64Mi"]],
-      // A periodic probe would fail while garbage collection pauses the writer.
+      // Use only a startup probe, because a periodic probe would fail while garbage collection
+      // pauses the writer process.
       "startupProbe": [
         "httpGet": ["scheme": "HTTPS", "port": jsonNumber(RegistryServerRole.writer.port)],
         "periodSeconds": 1, "failureThreshold": 600,

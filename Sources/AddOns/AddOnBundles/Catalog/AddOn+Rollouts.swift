@@ -46,7 +46,8 @@ private enum RolloutBundleParts: OpenAPISchemaBuilding {
     ["name": "Message", "type": "string", "jsonPath": ".status.message"],
   ]
 
-  /// Includes the status subresource, because editors promote a Rollout by writing its status.
+  /// The resources that users may access. They include the status subresource, because editors
+  /// promote a Rollout by writing its status.
   static let resources: JSONValue = ["rollouts", "rollouts/status", "rollouts/scale"]
 
   static var rules: JSONValue {

@@ -1,9 +1,9 @@
 import JSON
 import KubeClientCore
 
-/// The built-in alerts of the add-on `monitoring`. Those about the store, the hosts and the nodes
-/// fire for the findings of `keelson status`. They select a job, because any pod can export a
-/// series of the same name.
+/// The built-in alerts of the add-on `monitoring`. The alerts about the store, the hosts and the
+/// nodes fire when `keelson status` reports a problem. Their queries select by the `job` label,
+/// because any pod can export a series of the same name.
 enum ClusterAlerts {
   static func prometheusRule(in namespace: String) -> JSONValue {
     ObjectAddress(
@@ -69,8 +69,9 @@ enum ClusterAlerts {
       summary: "New metric samples cannot be written to disk. See: keelson help monitoring"),
   ]
 
-  /// Prefers the members' own series, whose `instance` and `job` labels users route by. The finding
-  /// covers members that cannot be scraped.
+  /// Returns a query that uses the store members' own series, because users route alerts by their
+  /// `instance` and `job` labels. It falls back to the given findings of `keelson status`, which
+  /// cover members that cannot be scraped.
   private static func alertExpression(_ members: String, orFinding ids: String) -> JSONValue {
     .string(#"\#(members) or on () keelson_status_finding{job="keelson-status",id=~"\#(ids)"}"#)
   }

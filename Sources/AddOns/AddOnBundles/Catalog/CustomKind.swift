@@ -30,7 +30,7 @@ struct CustomKind: OpenAPISchemaBuilding {
   }
 
   private var servedVersion: JSONValue {
-    // Merging omits null fields.
+    // A missing status becomes null, which is omitted from the schema.
     let schema = Self.objectSchema(["spec": spec, "status": status ?? .null], required: ["spec"])
     let fields: JSONValue = [
       "name": .string(version), "served": true, "storage": true,

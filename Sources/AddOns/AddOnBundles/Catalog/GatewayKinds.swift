@@ -2,8 +2,8 @@ import JSON
 import KubeClientCore
 import ReconcilerKit
 
-/// The CustomResourceDefinitions of Gateway API. They keep the fields of unsupported features, so
-/// that the reconciler can reject those instead of never seeing them.
+/// The CustomResourceDefinitions of Gateway API. They preserve the fields of unsupported features,
+/// so that the reconciler can reject these fields instead of the API server silently pruning them.
 enum GatewayKinds: OpenAPISchemaBuilding {
   static var definitions: [JSONValue] {
     let hostnames = printerColumn("Hostnames", ".spec.hostnames")
@@ -43,7 +43,8 @@ enum GatewayKinds: OpenAPISchemaBuilding {
       status: columns.isEmpty ? .none : .some(openObjectSchema()),
       extraFields: ["additionalPrinterColumns": .array(columns + [age])]
     ).definition
-    // The same storage versions as upstream, so that its definitions can replace these.
+    // Use the same storage versions as upstream, so that the upstream definitions can replace
+    // these.
     let stored = kind == "ReferenceGrant" ? "v1beta1" : "v1"
     let versions = (kind == "GRPCRoute" ? ["v1"] : ["v1", "v1beta1"]).map {
       definition.at("spec", "versions").elements[0].merging([

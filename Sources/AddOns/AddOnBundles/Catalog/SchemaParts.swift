@@ -8,7 +8,7 @@ extension OpenAPISchemaBuilding {
   static var boolean: JSONValue { ["type": "boolean"] }
   static var integer: JSONValue { ["type": "integer"] }
 
-  /// Returns an object schema. kubectl rejects fields that it does not list.
+  /// Returns an object schema. kubectl rejects fields that the schema does not list.
   static func objectSchema(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {
     ["type": "object", "properties": properties, "required": required]
   }

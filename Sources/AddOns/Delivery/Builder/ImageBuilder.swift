@@ -33,7 +33,8 @@ public final class ImageBuilder {
     }
     (self.spec, self.report, context) = (spec, report, SourceTree(root: directory))
     file = try Dockerfile(Files.read(path).text)
-    // The client has already filtered an upload.
+    // An uploaded context needs no filtering, because the client has already applied
+    // `.dockerignore`.
     if path != BuildContext.uploadedDockerfile {
       try context.remove(ignoredBy: BuildContext.loadIgnoreRules(in: directory, dockerfile: path))
     }
@@ -101,7 +102,8 @@ public final class ImageBuilder {
     try file.stageIndex(named: name).map(buildStage)?.id ?? pullImage(name, platform: nil)
   }
 
-  /// Removes `VOLUME` from a base image, because the plan applies it last.
+  /// Returns a copy of a base image without its `VOLUME` paths, because the stage declares volumes
+  /// only after all other steps.
   private func removingVolumes(from base: String, _ configuration: JSONValue) throws -> String {
     guard
       configuration["Volumes"]?.object?.isEmpty == false
@@ -130,7 +132,8 @@ public final class ImageBuilder {
     return id
   }
 
-  /// Returns a buildah command with current credentials. A long build outlasts the pod's token.
+  /// Returns a buildah command with up-to-date registry credentials, because the pod's token may
+  /// expire during a long build.
   private func registryCommand(_ verb: String) throws -> [String] {
     var configuration: JSONValue = [:]
     for name in try Files.exists("/logins") ? Files.list("/logins").sorted(by: >) : []

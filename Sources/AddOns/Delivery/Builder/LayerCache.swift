@@ -16,8 +16,8 @@ final class LayerCache {
   private(set) var buildah: [String] = []
 
   private static let kibibytesMax = 10 << 20
-  /// The cache size is measured in one of this many builds on average, because measuring reads
-  /// every directory.
+  /// The average number of builds between two measurements of the cache size. Measuring is slow,
+  /// because it reads every directory.
   private static let measureInterval: UInt64 = 8
 
   init(path: String, report: (String) -> Void) throws {
@@ -42,7 +42,8 @@ final class LayerCache {
     let probe =
       #"cd "$1"; mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work,userxattr none lower 2>&-; umount lower"#
     let driver = (try? ToolRunner.runShellScript(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
-    // The second variable preserves buildah's record of which layers the registry already has.
+    // `XDG_DATA_HOME` keeps buildah's record of which layers the registry already has in the cache
+    // directory.
     buildah = [
       "env", "TMPDIR=\(path)/tmp", "XDG_DATA_HOME=\(path)", "buildah", "--root=\(path)/storage",
       "--storage-driver=\(driver)",

@@ -11,14 +11,15 @@ struct SourceTree {
   func digest(of sources: [String]) throws -> String {
     let matched = try sources.flatMap(matchingPaths)
     let digest = Digest(.sha256)
-    // A link can lead anywhere in the tree.
+    // If a source is a symbolic link, hash the entire tree, because the link can point anywhere in
+    // it.
     for top in try matched.contains(where: isLink) ? [""] : matched {
       try walk(top) { path, status in
         let content =
           status.kind == .link
           ? try Files.linkTarget("\(root)/\(path)")
           : status.kind == .file ? try checksum(of: path) : ""
-        // The digest identifies stored images, so the spelling of a kind must not change.
+        // The digest identifies cached images, so these names of file types must not change.
         let kind = status.kind == .directory ? "folder" : "\(status.kind)"
         digest.update(Bytes("\(path)\0\(kind)\0\(status.mode)\0\(content)\0"))
         return true
@@ -82,7 +83,8 @@ struct SourceTree {
     }
   }
 
-  /// Returns the paths that a source names. A path ends early at a link.
+  /// Returns the paths that match a source pattern. If a path component is a symbolic link, the
+  /// path ends at that link.
   func matchingPaths(_ source: String) throws -> [String] {
     var (paths, hasWildcard) = ([""], false)
     for part in BuildContextPath.normalizedComponents(of: source) {
@@ -110,7 +112,7 @@ struct SourceTree {
     return paths
   }
 
-  /// Visits a path, and what is below each directory for which `visit` returns true.
+  /// Calls `visit` for a path, and descends into each directory for which `visit` returns true.
   private func walk(_ top: String, visit: (String, FileStatus) throws -> Bool) throws {
     var stack = [top]
     while let path = stack.popLast() {

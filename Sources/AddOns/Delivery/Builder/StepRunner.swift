@@ -17,7 +17,8 @@ struct StepRunner {
   let report: (String) -> Void
 
   private static let staging = "/work/staging"
-  /// A script that removes buildah's own messages. Its `--quiet` would also hide those of `RUN`.
+  /// A shell script that filters out buildah's progress messages. buildah's `--quiet` flag would
+  /// also hide the output of `RUN`.
   private static let withoutProgress = #"""
     "$@" 2>&1 | awk '
       /^(STEP [0-9]+\/[0-9]+: |Copying (blob|config) sha256:|--> [0-9a-f]+$|[0-9a-f]{64}$)/ { next }
@@ -51,7 +52,7 @@ struct StepRunner {
     return try cachedImageID(run.instructions + flags + inputs) {
       if let script = run.script {
         try Files.replace("/work/script", with: Bytes(script), mode: 0o755)
-        // Unlike a volume, a secret leaves no mount point in the layer.
+        // Mount the script as a secret, which unlike a volume leaves no mount point in the layer.
         flags.append("--secret=id=.script,src=/work/script")
         run.mounts.append([
           "type": "secret", "id": ".script", "target": BuildStep.RunInstruction.scriptPath, "mode": "0755",
@@ -64,8 +65,9 @@ struct StepRunner {
     }
   }
 
-  /// Returns a context with copies for the bind mounts, if one is writable. Docker discards such
-  /// writes, but buildah would apply them to the context or to the cached image.
+  /// If any bind mount is writable, copies the sources of the bind mounts into a new build context
+  /// and returns its path. Docker discards writes to bind mounts, but buildah would apply them to
+  /// the original context or to the cached image.
   private func copyWritableMounts(of run: inout BuildStep.RunInstruction) throws -> String? {
     let binds = run.mounts.enumerated().filter {
       $1["type"] == "bind" && ($1["from"] == nil || $1["rw"] != nil)
@@ -105,7 +107,7 @@ struct StepRunner {
       return try cachedImageID(settings + [name, content]) { try buildCopyLayer(copy, staged: [name]) }
     case .url(let url, let expected):
       let name = BuildContextPath.normalizedComponents(of: String(url.prefix { $0 != "?" && $0 != "#" })).last ?? "file"
-      // Without a checksum, only the content shows whether the cached layer is current.
+      // If no checksum is given, download the file to find out whether the cached layer is current.
       let checksum = try expected ?? download(url, as: name)
       return try cachedImageID(settings + [url, checksum]) {
         let found = expected == nil ? checksum : try download(url, as: name)
@@ -148,7 +150,8 @@ struct StepRunner {
         ? buildCopyLayer(copy, staged: ["."]) : buildImage([copy.instruction(copying: present)])
     }
     guard copy.needsSelection else { return try buildImage([copy.instruction(copying: paths)]) }
-    // The selection becomes an image, because only a copy from an image keeps the files' owners.
+    // Copy the selected files into a temporary image, because only a copy from an image preserves
+    // file owners.
     let containers = try [from, "scratch"].map {
       try ToolRunner.output(of: cache.buildah + ["from", "--pull-never", $0])
     }
@@ -160,8 +163,8 @@ struct StepRunner {
     return try buildImage([plain.instruction(copying: selected)])
   }
 
-  /// Returns an image with the sources of `ADD --chown`, if one of them is an archive. buildah
-  /// would keep the owners that the archive names.
+  /// Returns an image with the unpacked sources of `ADD --chown`, if one of them is an archive.
+  /// Otherwise buildah would keep the owners that are recorded in the archive.
   private func unpackedImage(of paths: [String], for copy: BuildStep.CopyInstruction) throws -> String? {
     guard copy.unpacks, copy.owner != nil else { return nil }
     let sources = try paths.flatMap(context.matchingPaths).map { "\(context.root)/\($0)" }

@@ -45,7 +45,8 @@ extension APIClient {
     throw BuildFailure("failed to build \(context.directory): \(reason)")
   }
 
-  /// Reads the toolbox, and throws if the add-on `pipelines` is not enabled.
+  /// Reads the ConfigMap that describes the toolbox image. Throws if the add-on `pipelines` is not
+  /// enabled.
   public func fetchToolbox() async throws -> BuildToolsImage {
     do {
       if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) { return found }

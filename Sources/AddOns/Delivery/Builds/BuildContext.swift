@@ -19,7 +19,8 @@ public struct BuildContext {
   private static let gibibytesMax: UInt64 = 8
   private static let filesMax = 500_000
 
-  /// `inline` is the text of a Dockerfile that is used instead of the file.
+  /// Lists the files of a directory. If `inline` is set, it is used as the text of the Dockerfile
+  /// instead of the file.
   public init(directory: String, dockerfile: String, inline: String? = nil) throws {
     let path = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(directory)/\(dockerfile)"
     self.directory = directory
@@ -83,7 +84,8 @@ public struct BuildContext {
       let (path, entry) = ("\(directory)/\(relative)", TarPath("source/" + relative))
       let status = try withPathInErrors(path) { try Files.status($0, followLinks: false) }
       if status.kind == .directory {
-        // The receiver has no capability to write to a read-only directory.
+        // Make each directory writable by its owner, because the container that unpacks the archive
+        // lacks the capability to write to a read-only directory.
         if !isIgnored { add(TarWriter.directoryHeader(entry, mode: status.mode & 0o777 | 0o700)) }
         try addContents(of: relative + "/")
       } else if status.kind == .link, !isIgnored {

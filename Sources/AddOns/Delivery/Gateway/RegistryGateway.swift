@@ -38,7 +38,7 @@ public final class RegistryGateway {
       tls: try TLSContext(.server(credentials, protocols: ["http/1.1"])))
     var settings = ChannelSettings(
       tls: try TLSContext(.client(trustedFile: directory + "/ca.crt", protocols: ["http/1.1"])))
-    // The registry pauses while its garbage is collected.
+    // Use a long timeout, because the registry is paused during garbage collection.
     settings.handshakeTimeout = .seconds(300)
     registrySettings = settings
     self.secret = secret

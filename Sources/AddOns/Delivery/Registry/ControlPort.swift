@@ -45,7 +45,8 @@ final class RegistryAdminServer: PlainHTTPDelegate {
   }
 
   func requestClosed(on stream: HTTPStreamID) {
-    // The garbage collection continues, and its response is dropped.
+    // A running garbage collection continues after the client disconnects, and its response is
+    // dropped.
   }
 
   var grpcRejectionMessage: String { "this port is only for 'keelson registry collect'" }

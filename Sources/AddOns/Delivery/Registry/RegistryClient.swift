@@ -19,7 +19,7 @@ public struct RegistryClient: Sendable {
   private static let partBytes = 16 << 20
   private static let timeout = Duration.seconds(300)
 
-  /// `tls` names the cluster's CA and the caller's certificate.
+  /// Creates a client. `tls` must specify the cluster's CA and the caller's certificate.
   public init(tls: TLSSettings, password: String, loop: EventLoop) throws(CryptoError) {
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
     authorization = Bytes("Basic " + Base64.encode(Bytes("\(RegistryServerRole.user):\(password)")))

@@ -35,7 +35,7 @@ public final class RegistrySupervisor {
   /// Serves until SIGTERM. Throws if a server exits unexpectedly. Without an interval, garbage is
   /// collected only on demand.
   public func run(collectingEvery interval: Duration?) throws {
-    // A pod that was deleted by force may still be writing.
+    // Lock the storage, because a previous pod that was force-deleted may still be writing to it.
     let lock = try Files.open(RegistryMountPaths.storage, [.read, .directory])
     try lock.lock()
     Signal.pipe.ignore()
@@ -58,8 +58,8 @@ public final class RegistrySupervisor {
     try lock.unlock()
   }
 
-  /// Writes the password hash with a low cost: the writer checks it for each request, and the
-  /// password is random.
+  /// Writes the password's hash to a file. The hash has a low cost factor, because the writer
+  /// process checks it for each request and the password is random.
   private func writePasswordHash() throws {
     let input = try Files.open(RegistryMountPaths.password, .read)
     var specification = ProcessSpecification(
@@ -103,7 +103,8 @@ public final class RegistrySupervisor {
     runOrStopOnFailure(terminateServers)
   }
 
-  /// docker-registry reads its certificate and its CAs only when it starts.
+  /// Schedules a restart of the servers, because docker-registry reads its certificate and its CAs
+  /// only at startup.
   private func certificatesChanged() {
     if let restartTimer { loop.cancel(restartTimer) }
     restartTimer = loop.schedule(after: Self.debounceDelay) { [self] in

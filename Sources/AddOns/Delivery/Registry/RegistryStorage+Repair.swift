@@ -3,8 +3,9 @@ import Cryptography
 import ImageStoreCore
 import Linux
 
-/// docker-registry writes links and manifests in place. If it is killed, it can leave an empty link
-/// that earlier images need, or a partial manifest that the next push treats as complete.
+/// Repairs the storage after docker-registry was killed. docker-registry writes link files and
+/// manifests in place, so it can leave an empty link file that earlier images need, or a partial
+/// manifest that the next push treats as complete.
 extension RegistryStorage {
   /// The largest manifest that the server accepts. Larger blobs are renamed into place, so they are
   /// always complete.
@@ -16,13 +17,15 @@ extension RegistryStorage {
     let links = try linkDirectories().filter { Files.exists($0.link) }
     var torn = try links.filter { try isEmpty($0.link) }.map { ($0.link, $0.digest) }
     for tag in try tagDirectories() where try isEmpty(currentLinkPath(of: tag)) {
-      // The server adds to a tag's history just before it moves the tag.
+      // Restore the tag from the last entry of its history, which the server writes just before it
+      // moves the tag.
       torn += try history(of: tag).suffix(1).map { (currentLinkPath(of: tag), $0.digest) }
     }
     for (link, digest) in torn {
       try Files.replace(link, with: Bytes(digest.description), mode: 0o644)
     }
-    // A blob gets its first link only when it is complete.
+    // Only blobs without a link file can be incomplete, because the server links a blob after
+    // writing it.
     let linked = Set(links.map(\.digest))
     let partial = try blobDirectories().filter { try !linked.contains($0.digest) && !isComplete($0) }
     for blob in partial { try Files.removeTree(blob.path) }

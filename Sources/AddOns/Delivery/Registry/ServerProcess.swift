@@ -4,7 +4,8 @@ import EventLoop
 import ImageStoreCore
 import Linux
 
-/// One running docker-registry, whose log is followed. It is used on the loop's thread only.
+/// A running docker-registry process and the reader of its log. Use it only on the event loop's
+/// thread.
 final class RegistryServerProcess {
   let process: Process
   private(set) var requests = RegistryLogParser()

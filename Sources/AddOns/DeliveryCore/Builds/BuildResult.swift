@@ -4,7 +4,7 @@ import KubeClientCore
 
 /// The termination message of a successful build.
 public struct BuildResult: Sendable {
-  /// The image's reference by digest.
+  /// The image reference, including its digest.
   public let image: String
   public let port: UInt16?
   public let hasVolume: Bool
@@ -13,7 +13,8 @@ public struct BuildResult: Sendable {
     (self.image, self.port, self.hasVolume) = (image, port, hasVolume)
   }
 
-  /// A Job of an earlier release reports only the image.
+  /// Parses a termination message. A Job created by an earlier Keelson release reports only the
+  /// image reference, not JSON.
   public init(_ message: String) {
     let json = (try? JSONValue(parsing: Bytes(message))) ?? .null
     self.init(

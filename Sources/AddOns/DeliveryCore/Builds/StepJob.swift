@@ -27,7 +27,7 @@ public struct StepJob: Sendable {
     case registry
     /// Contains the credentials for the Git repository.
     case git
-    /// The files of `buildSecret` and of `pullSecrets`.
+    /// These contain the files of `buildSecret` and of `pullSecrets`, respectively.
     case secrets, logins
 
     public var mount: JSONValue {
@@ -49,8 +49,8 @@ public struct StepJob: Sendable {
       "metadata": metadata,
       "spec": [
         "backoffLimit": 0, "podFailurePolicy": ["rules": [drains]],
-        // The pod's own deadline expires first and preserves its log. This deadline covers a pod
-        // that never starts.
+        // The Job's deadline applies only to a pod that never starts. Otherwise the pod's own
+        // deadline expires first, which preserves its log.
         "activeDeadlineSeconds": deadlineSeconds(plus: 60),
         "template": ["metadata": metadata, "spec": podSpec(on: toolbox.nodes)],
       ],

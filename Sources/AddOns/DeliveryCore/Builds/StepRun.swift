@@ -17,7 +17,7 @@ public struct StepJobState: Sendable {
   /// The Job's newest pod, or an empty one. A Job has several pods only after a drain.
   private let pod: CoreV1.Pod
 
-  /// `pods` may include those of other Jobs.
+  /// Selects the Job's newest pod from `pods`, which may include the pods of other Jobs.
   public init(job: JSONValue, pods: [JSONValue]) {
     func creationTime(_ pod: CoreV1.Pod) -> Int64 {
       pod.metadata.creationTimestamp?.milliseconds ?? .min

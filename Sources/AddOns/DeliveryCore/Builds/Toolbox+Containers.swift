@@ -41,8 +41,8 @@ extension BuildToolsImage {
       volumes: [.work, .layers, .registry, .secrets, .logins])
     return builder.merging([
       "args": .array(flags.map(JSONValue.escapingVariables)),
-      // buildah needs these to map the pod's users into a user namespace and to chroot into the
-      // image.
+      // buildah needs these capabilities to map the pod's users into a user namespace and to chroot
+      // into the image.
       "securityContext": [
         "capabilities": ["add": ["SETUID", "SETGID", "SETFCAP", "SYS_CHROOT"]],
         "seccompProfile": ["type": "Localhost", "localhostProfile": "keelson.dev/builds"],
@@ -68,8 +68,8 @@ extension BuildToolsImage {
       """
   }
 
-  /// The builder runs in a nested user namespace, where it can mount and read all layers.
-  /// `buildah unshare` does not work for root.
+  /// The script that starts the builder in a nested user namespace, where it can mount and read all
+  /// layers. `buildah unshare` cannot be used, because it does not work for root.
   private static let buildScript = #"""
     [ "$KEELSON" ] || { echo "\#(outdated)"; exit 1; }
     mkdir -p /etc/containers /tmp/certificates /var/tmp

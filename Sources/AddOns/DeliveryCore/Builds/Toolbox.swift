@@ -43,8 +43,8 @@ public struct BuildToolsImage: Hashable, Sendable {
       program: data["program"]?.string)
   }
 
-  /// Returns the claim for a namespace's build cache. Its name depends on the host, because the
-  /// volume cannot move with the add-on.
+  /// Returns the address of the claim for a namespace's build cache. The name depends on the
+  /// add-on's host, because the volume cannot move to another host.
   public func cacheClaim(in namespace: String) -> ObjectAddress {
     let host = String(CRC32C.checksum(Bytes(nodes.first ?? "")), radix: 16)
     return ObjectAddress(

@@ -58,7 +58,7 @@ public struct BuildStep: Sendable {
       case url(String, checksum: String?)
     }
 
-    /// The mode, if it is written like `u+x`.
+    /// The file mode if it is symbolic, such as `u+x`; otherwise nil.
     public var symbolicMode: String? { mode.flatMap { Int($0, radix: 8) == nil ? $0 : nil } }
 
     /// Whether the instruction has a flag that buildah 1.28 does not support, so that Keelson must
@@ -75,6 +75,6 @@ public struct BuildStep: Sendable {
 }
 
 extension String {
-  /// The text in quotes that keep buildah from expanding it again.
+  /// The string quoted so that buildah does not expand variables in it again.
   var dockerfileWord: String { "'" + replacing(bytes: "'", with: #"'"'"'"#) + "'" }
 }

@@ -1,7 +1,8 @@
 import Base
 import Regex
 
-/// Removes quotes and replaces variables, by the Dockerfile reference's "Environment replacement".
+/// Removes quotes and substitutes variables, as specified in the section "Environment replacement"
+/// of the Dockerfile reference.
 struct DockerfileVariableExpander {
   private var rest: ArraySlice<UInt8>
   private let variables: [String: String]
@@ -11,7 +12,8 @@ struct DockerfileVariableExpander {
   private static let depthMax = 32
   private static let bytesMax = 1 << 20
 
-  /// Quotes are ordinary text in a here-document, for which `keepsQuotes` is set.
+  /// Returns the text with its variables expanded. Set `keepsQuotes` for a here-document, in which
+  /// quotes are ordinary text.
   static func expand(
     _ text: String, with variables: [String: String], in instruction: Instruction,
     keepsQuotes: Bool = false

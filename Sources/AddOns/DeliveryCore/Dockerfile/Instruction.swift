@@ -7,7 +7,7 @@ struct Instruction: Sendable {
   let verb: String
   /// The flags as written, without their dashes.
   private(set) var flags: [(name: String, value: String)] = []
-  /// The rest of the instruction.
+  /// The text of the instruction after its flags.
   private(set) var text: String
   private(set) var documents: [HereDocument] = []
   let escape: UInt8
@@ -130,7 +130,7 @@ extension Instruction.HereDocument {
     let written = attached.isEmpty ? String(next) : attached
     (name, stripsTabs) = (written.filter { !"\"'".contains($0) }, attached != marker)
     isQuoted = name != written
-    // This leaves out the shift operator in `$((1 << 4))`.
+    // Do not mistake the shift operator in `$((1 << 4))` for a here-document.
     if name.isEmpty || attached.isEmpty && !name.allSatisfy({ $0.isLetter || $0 == "_" }) {
       return nil
     }

@@ -25,7 +25,8 @@ extension StagePlan {
       if let variable = options.removeValue(forKey: "env") {
         options["id"] = options["id"] ?? variable
         let path = options["target"] ?? "/run/secrets/\(options["id"] ?? "")"
-        // Every user of the build can read a variable.
+        // Make the secret file readable by all users by default, as an environment variable would
+        // be.
         (options["target"], options["mode"]) = (path, options["mode"] ?? "0444")
         let script = #"if [ -e "$1" ]; then export "$0=$(cat "$1")"; fi; shift; exec "$@""#
         run.command = ["/bin/sh", "-c", script, variable, path] + run.command
@@ -50,7 +51,8 @@ extension StagePlan {
     options["target"] = options["target"].map(absolutePath)
     for name in ["ro", "rw"] { options[name] = options[name].flatMap { $0 == "false" ? nil : "" } }
     if options["required"] == "" { options["required"] = "true" }
-    // Builds that share a cache never run at the same time.
+    // The option `sharing` is not needed, because builds that share a cache never run at the same
+    // time.
     options["sharing"] = nil
     switch options["type"] {
     case "bind":

@@ -23,8 +23,8 @@ public struct StagePlan: Sendable {
   private var ownPort: UInt16?
   private var basePort: UInt16?
   private var pending: [String] = []
-  /// The instructions that no `RUN` depends on. buildah would discard what `RUN` writes to a
-  /// `VOLUME`.
+  /// The instructions that are applied at the end of the stage, because no `RUN` depends on them.
+  /// They include `VOLUME`, because buildah would discard what `RUN` writes to a volume.
   private var deferred: [String] = []
 
   public init(stage index: Int, of file: Dockerfile, arguments given: [String: String])
@@ -56,7 +56,8 @@ public struct StagePlan: Sendable {
     BuildStep(line: line, title: "ONBUILD", settings: [], action: nil)
   }
 
-  /// Plans the steps. `configuration` is the base's, and `parent` is its plan if it is a stage.
+  /// Plans the stage's steps. `configuration` is the base image's configuration. `parent` is the
+  /// plan of the base, if the base is another stage.
   public mutating func planSteps(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
     .Failure)
   {
@@ -110,7 +111,7 @@ public struct StagePlan: Sendable {
       if !words.isEmpty { deferred.append("\(verb) " + words.joined(separator: " ")) }
     case "VOLUME": addVolumes(try operands(instruction))
     case "HEALTHCHECK":
-      // Nodes check a starting container every second anyway.
+      // Drop `--start-interval`, because nodes check a starting container every second anyway.
       let flags = instruction.flags.filter { $0.name != "start-interval" }.map { "--\($0)=\($1) " }
       deferred.append("HEALTHCHECK " + flags.joined() + text)
     case "RUN": addStep(.run(try parseRun(instruction)), instruction)
@@ -208,7 +209,7 @@ public struct StagePlan: Sendable {
   }
 }
 
-/// The paths of `COPY` and `--mount`, which cannot escape their root.
+/// Resolves the paths in `COPY` and `--mount` so that they cannot escape their root directory.
 public enum BuildContextPath {
   public static func normalizedComponents(of path: String) -> [String] {
     path.split(byte: "/").reduce(into: []) { parts, part in

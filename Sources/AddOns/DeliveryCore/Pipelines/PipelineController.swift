@@ -11,12 +11,13 @@ public struct PipelineController: Controller, Sendable {
     Pipeline.collection, Release.collection, .toolboxes, .jobs, .pods, .deployments,
     .rollouts.optional, .caches, .accounts, .namespaces,
   ]
-  /// The reasons why the API rejected the last plans, by their objects' paths.
+  /// The reasons why the API server rejected the last writes, by work key and object path.
   private var rejections: [WorkKey: [String: String]] = [:]
 
   public init() {}
 
-  /// A key is that of a pipeline, or of a release that no pipeline has processed yet.
+  /// Returns the work keys for a changed object. Each key identifies a pipeline, or a release that
+  /// no pipeline has processed yet.
   public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     let (pipelines, releases) = (Pipeline.collection.storeKind, Release.collection.storeKind)

@@ -56,8 +56,8 @@ struct PipelinePlan {
     case .running: break
     case .succeeded:
       let (commit, newest) = (run.result(of: "watch"), releases.last)
-      // A hook may have created the release already, or the last plan was interrupted after this
-      // write.
+      // Skip a commit that already has a release. A webhook may have created the release, or an
+      // earlier reconciliation may have been interrupted after creating it.
       if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
         writes.append(pipeline.releaseCreationWrite(of: commit, after: releases))
       }
@@ -94,8 +94,8 @@ struct PipelinePlan {
     guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {
       return
     }
-    // The first failure is reported immediately. After a failure, any commit is reported, and
-    // further failures are retried.
+    // Normally the watcher exits at its first failure, so that the failure is reported immediately.
+    // The watcher after a failure retries errors, and exits as soon as it reads any commit.
     let job =
       watch.failure == nil
       ? view.jobs.watcherJob(known: watch.commit, tries: 1) : view.jobs.watcherJob(known: nil, tries: 10)

@@ -53,7 +53,8 @@ struct PipelineView {
 extension FollowedCollection {
   static let toolboxes = Self("v1", "ConfigMap", namespace: BuildToolsImage.namespace)
   static let jobs = Self("batch/v1", "Job", label: BuildToolsImage.label)
-  // The add-on has no access to these until it is enabled again after an upgrade.
+  // These collections are optional, because after an upgrade the add-on cannot access them until it
+  // is enabled again.
   static let caches = Self("v1", "PersistentVolumeClaim", label: BuildToolsImage.label).optional
   static let accounts = Self("v1", "ServiceAccount").optional
   static let namespaces = Self("v1", "Namespace").optional
@@ -61,7 +62,7 @@ extension FollowedCollection {
 }
 
 extension ControllerCache {
-  /// Returns the namespace whose pipelines may run their tests in this one.
+  /// Returns the namespace whose pipelines may run their tests in `namespace`, if any.
   func allowedPipelineNamespace(in namespace: String) -> String? {
     object(of: .namespaces, named: namespace)?.annotation(Pipeline.testsAnnotation)
   }

@@ -74,7 +74,8 @@ struct ReleasePlan {
       let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
       return release.isApproved
         ? .succeeded : .running(waitingFor: "waiting for approval; run: \(command)")
-    // The stage's start is stored first, because older releases are superseded when they see it.
+    // Store the start of the stage before deploying, because the stored status is what marks older
+    // releases as superseded.
     case .deploy: return record.phase == .pending ? .running(waitingFor: nil) : deploy()
     }
     let name = release.object.jobName(for: stage.name)
@@ -97,7 +98,8 @@ struct ReleasePlan {
   private mutating func run(test job: StepJob, named name: String, in namespace: String)
     -> StepOutcome
   {
-    // Otherwise the author of a pipeline could read the Secrets of any namespace.
+    // The test namespace must opt in. Otherwise the author of a pipeline could read the Secrets of
+    // any namespace.
     guard view.cache.allowedPipelineNamespace(in: namespace) == view.pipeline.namespace else {
       return .failed(
         reason: "the namespace \(namespace) must exist and have the annotation "

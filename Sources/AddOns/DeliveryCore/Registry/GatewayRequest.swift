@@ -5,8 +5,9 @@ public import JSON
 /// A pod's request to the registry gateway, which authenticates pods so that they do not need the
 /// registry's password.
 ///
-/// The pod proves its namespace with a token. It may pull any image, because it may run any image,
-/// and push to the repositories under `NAMESPACE/`. It may not delete or list repositories.
+/// A token identifies the pod's namespace. The pod may pull any image, because it may run any
+/// image, and may push to the repositories under `NAMESPACE/`. It may not delete or list
+/// repositories.
 public struct GatewayRequest: Sendable {
   private let head: HTTP1RequestHead
 
@@ -82,8 +83,8 @@ public struct GatewayRequest: Sendable {
     }
   }
 
-  /// Returns the request head for the registry. It closes the connection, so that no further
-  /// request can follow.
+  /// Returns the request head to send to the registry. It has `Connection: close`, so that no
+  /// further request can follow on the connection.
   public func forwardedHead(password: Bytes) -> Bytes {
     var fields = HeaderFields(head.fields.filter { Self.forwardedFields.contains($0.name) })
     let login = Base64.encode(Bytes("\(RegistryServerRole.user):\(password.text)"))
@@ -94,7 +95,8 @@ public struct GatewayRequest: Sendable {
     return buffer.take()
   }
 
-  /// Frames a part of the body as the head specifies. Nil marks the end of the body.
+  /// Writes a part of the body, with chunked encoding if the request uses it. Nil marks the end of
+  /// the body.
   public func writeBodyPart(_ part: Bytes?, into buffer: inout ByteBuffer) {
     guard head.fields["transfer-encoding"] != nil else { return buffer.write(part ?? Bytes()) }
     guard let part else { return HTTP1Writer.writeLastChunk(into: &buffer) }

@@ -72,9 +72,9 @@ public struct RetentionPolicy: Sendable {
   private let pushWindow: Duration
   private let untagged: Duration?
 
-  /// A blob is retained for `pushWindow` after its last use, because the manifest of its push may
-  /// still arrive. An untagged manifest is retained for `untagged` if that is longer, and forever
-  /// if it is nil.
+  /// Creates a retention policy. A blob is retained for `pushWindow` after its last use, because
+  /// the manifest that references it may not have been pushed yet. An untagged manifest is retained
+  /// for `untagged` if that is longer, and forever if `untagged` is nil.
   public init(pushWindow: Duration, untagged: Duration?) {
     self.pushWindow = pushWindow
     self.untagged = untagged

@@ -10,7 +10,8 @@ import JSON
 public struct RegistryLogParser: Sendable {
   private var unfinishedLine: [UInt8] = []
   private var open: [String: Request] = [:]
-  /// Becomes false if a request succeeds whose start was not logged.
+  /// Whether the log has shown the start of every request. It becomes false if a request succeeds
+  /// whose start was not logged.
   public private(set) var isComplete = true
 
   public enum Effect: Hashable, Sendable {
@@ -31,7 +32,8 @@ public struct RegistryLogParser: Sendable {
       !reads && path.split(byte: "/").dropLast().last == "manifests"
     }
 
-    /// A digest ends the path, or is the value of `digest` or `mount`. Its colon may be escaped.
+    /// The digests that the request refers to, at the end of its path or in the parameter `digest`
+    /// or `mount`. Their colons may be percent-encoded.
     var digests: [ContentDigest] {
       guard method != "DELETE" else { return [] }
       return target.split(whereSeparator: "/?&=".contains).filter { $0.hasPrefix("sha256") }

@@ -16,9 +16,11 @@ public enum RegistryServerRole: String, Sendable {
 
   public var port: UInt16 { self == .reader ? ClusterRegistry.pullPort : 5000 }
 
-  /// Returns docker-registry's configuration. With the same `secret`, uploads outlive a restart.
+  /// Returns docker-registry's configuration. Uploads can continue after a restart if `secret`
+  /// stays the same.
   ///
-  /// It configures no cache, which would keep reporting blobs that garbage collection has removed.
+  /// The configuration has no cache, because a cache would keep reporting blobs that garbage
+  /// collection has removed.
   public func configuration(secret: String) -> JSONValue {
     func certificatePath(_ name: String) -> JSONValue { .string("\(RegistryMountPaths.certificates)/\(name)") }
     let common: JSONValue = [

@@ -60,7 +60,8 @@ extension ProjectClient {
 extension APIFailure {
   var exceedsQuota: Bool { status == 403 && description.contains(bytes: "exceeded quota: ") }
 
-  /// Whether a quota rejected an object, but would allow it as a replacement for an equal one.
+  /// Whether a quota rejected the object, but would allow it if an existing object of the same size
+  /// were deleted first.
   var isQuotaFull: Bool {
     let words = Array(description.split(byte: " ").drop { $0 != "used:" })
     guard exceedsQuota, words.count == 4 else { return false }

@@ -4,11 +4,13 @@ import JSON
 import KubeClient
 import KubeClientCore
 
-// A node deletes the files that no pod refers to. So a command creates a service's placeholder pod
-// before it deletes the service's other pods.
+// Preserves the files of stopped containers. A node deletes container files that no pod refers to,
+// so a command creates a placeholder pod that refers to a service's files before it deletes the
+// service's other pods.
 extension ProjectClient {
-  /// Deletes a workload that is about to be created again. If the command is interrupted before
-  /// that, the next command finds a stopped service that still has its files.
+  /// Deletes a workload that is about to be recreated, and preserves its containers' files. If the
+  /// command is interrupted before it recreates the workload, the next command finds a stopped
+  /// service that still has its files.
   func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
     do {
       if let pod = workload.placeholderWithCopy { try await ensurePlaceholderPod(pod, waitsForQuota: true) }
@@ -18,8 +20,8 @@ extension ProjectClient {
     try await remove([workload.address])
   }
 
-  /// Creates the placeholder, unless a quota allows it only as a replacement for the service's
-  /// pods.
+  /// Creates the placeholder pod that preserves a running service's files. Does nothing if a quota
+  /// allows that pod only after the service's pods are deleted.
   func reserveFiles(ofActive workload: ServiceWorkload, before change: String) async throws {
     guard !workload.containers.isEmpty, let pod = workload.placeholder else { return }
     do {
@@ -29,7 +31,7 @@ extension ProjectClient {
     }
   }
 
-  /// Creates the placeholder if it is missing.
+  /// Creates the placeholder pod that preserves a stopped service's files, if it does not exist.
   func reserveFiles(ofStopped workload: ServiceWorkload) async throws {
     guard let pod = workload.placeholder, try await !updatePlaceholder(pod) else { return }
     if workload.isStopped {
@@ -52,13 +54,13 @@ extension ProjectClient {
     do {
       try await createHelperPod(pod, waitsForQuota: waitsForQuota)
     } catch let failure as APIFailure where failure.status == 409 {
-      // Another command may have created it.
+      // Another command may have created the placeholder pod in the meantime.
       guard try await updatePlaceholder(pod) else { throw failure }
     }
   }
 
-  /// Updates the placeholder. Returns false if it must be created. A placeholder for other files is
-  /// deleted.
+  /// Updates the existing placeholder pod, and returns false if a new one must be created. An
+  /// existing placeholder that refers to other files is deleted.
   private func updatePlaceholder(_ pod: JSONValue) async throws -> Bool {
     guard let found = try await client.get(pod.address.path) else { return false }
     guard found.isPlaceholder(like: pod) else {

@@ -7,7 +7,8 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Waits until a service reaches a goal. Error messages start with `location`.
+  /// Waits until a service reaches the state that `goal` describes. Error messages start with
+  /// `location`.
   func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil) async throws {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
@@ -41,14 +42,15 @@ extension ProjectClient {
     guard let workload = try await workloads([goal.service]).first, !workload.isStopped else {
       return .failed("the service has been stopped or removed")
     }
-    // A terminating pod can delay its successor, and counts against a quota.
+    // Keep waiting while a pod is terminating, because it can delay its replacement and still
+    // counts against a quota.
     guard !workload.containers.contains(where: \.isTerminating) else { return progress }
     return await rejectionReason(of: workload.pod, isReplacement: false).map { .failed($0) }
       ?? progress
   }
 
-  /// Returns the message of a health check that has failed at least `count` times. Only Events have
-  /// that count.
+  /// Returns the message of a health check that has failed at least `count` times. The count is
+  /// read from Events, because the pod status does not have it.
   private func healthCheckFailureMessage(of goal: ServiceWaitTarget, atLeast count: Int64) async throws -> String? {
     for pod in try await client.list(listPath("pods", of: [goal.service]))
     where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
@@ -66,7 +68,8 @@ extension ProjectClient {
   public func awaitHealth(of workloads: [ServiceWorkload]) async throws {
     try await forEachConcurrently(workloads) { workload in
       let goal = ServiceWaitTarget(.healthy, of: workload)
-      // A container that fails immediately is reported as running first.
+      // Watch for a second first, because a container that fails immediately is briefly reported as
+      // running.
       let early = try await waitForProgress(of: goal, within: .seconds(1)) {
         if case .failed = $0 { true } else { false }
       }

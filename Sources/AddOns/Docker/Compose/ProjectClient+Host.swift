@@ -38,8 +38,8 @@ extension ProjectClient {
     let pods = try await listIfPermitted("/api/v1/pods?fieldSelector=spec.nodeName%3D\(node.name)")
     findings += translation.portConflicts(with: pods)
     guard node.isThisHost else { return findings }
-    // A host port is a packet filter rule, which would divert connections from a server such as
-    // sshd.
+    // Reject ports that a process on this host uses. A host port is implemented as a packet filter
+    // rule, which would divert connections from a server such as sshd.
     findings += translation.portConflicts(holder: "a process on this host") { port in
       let host = port.hostAddress.flatMap { SocketHost($0) } ?? .anyV4
       return port.transport == "TCP"
@@ -75,7 +75,8 @@ extension ProjectClient {
 }
 
 extension HostNode {
-  /// Whether the node is this host. Only the host that has an address can listen on it.
+  /// Whether the node is this host. This is tested by binding the node's address, which only the
+  /// host that has the address can do.
   fileprivate var isThisHost: Bool {
     guard let address, let host = SocketHost(address) else { return false }
     return host.listenError(ofPort: 0) == nil
@@ -83,7 +84,8 @@ extension HostNode {
 }
 
 extension SocketHost {
-  /// Returns the reason why a server could not listen here now.
+  /// Returns the error from trying to listen on this address and port, or nil if listening
+  /// succeeds.
   fileprivate func listenError(ofPort port: Int) -> Errno? {
     do {
       _ = try Socket.listen(on: SocketAddress(self, port: UInt16(clamping: port)))

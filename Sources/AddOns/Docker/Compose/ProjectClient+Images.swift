@@ -55,7 +55,8 @@ extension ProjectClient {
     }
   }
 
-  /// Returns the settings of the service's image, or warns and returns nil.
+  /// Returns the settings of the service's image. If the image cannot be inspected, prints a
+  /// warning and returns nil.
   private func inspectImage(_ service: Service, with pod: JSONValue) async throws -> InspectedImageSettings? {
     func warnOfUnreadableVolumes(_ reason: String) {
       let message = "cannot read the image's VOLUME paths (\(reason)); list them under `volumes`"

@@ -13,8 +13,8 @@ extension ProjectClient {
     }
   }
 
-  /// Restarts the services that must restart with a dependency, if that dependency has started
-  /// since `before` was read.
+  /// Restarts each service that is configured to restart with a dependency, if that dependency has
+  /// started since the workloads in `before` were read.
   public func restartDependents(since before: [ServiceWorkload], includingExited: Bool = false)
     async throws
   {
@@ -41,7 +41,7 @@ extension ProjectClient {
     }
   }
 
-  /// Starts services in dependency order. `all` contains the services that they wait for.
+  /// Starts services in dependency order. `all` must include the services that they depend on.
   public func start(_ workloads: [ServiceWorkload], among all: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.groupedByStartOrder(workloads) {
       try await applyInParallel(group) { workload in
@@ -54,7 +54,8 @@ extension ProjectClient {
   /// Restarts running containers in their pods, so that they keep their IP addresses.
   public func restart(_ workloads: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.groupedByStartOrder(workloads) {
-      // Restarting an earlier group can stop containers of this group.
+      // Read the workloads again, because restarting an earlier group can stop containers of this
+      // group.
       try await applyInParallel(self.workloads(group.map(\.address.name))) { workload in
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
@@ -65,8 +66,8 @@ extension ProjectClient {
     }
   }
 
-  /// Changes services in parallel. A failure cancels no other change, which could leave a service
-  /// stopped or without its placeholder.
+  /// Changes services in parallel. A failure does not cancel the other changes, because that could
+  /// leave a service stopped or without the placeholder pod that preserves its files.
   func applyInParallel(
     _ workloads: [ServiceWorkload],
     _ change: @escaping @Sendable (ServiceWorkload) async throws -> Void

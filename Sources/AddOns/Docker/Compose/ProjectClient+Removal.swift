@@ -19,7 +19,8 @@ extension ProjectClient {
 
   private func execute(_ plan: RemovalPlan) async throws {
     let removed = try await workloads().filter { plan.removals.contains($0.address) }
-    // An application shuts down before its database does.
+    // Stop services in reverse dependency order, so that an application shuts down before its
+    // database.
     for group in ServiceWorkload.groupedByStartOrder(removed).reversed() {
       if graceSeconds != nil { try await stop(group, keepingFiles: false) }
       try await remove(group.map(\.address))
@@ -29,7 +30,7 @@ extension ProjectClient {
     plan.messages.forEach(report)
   }
 
-  /// Deletes the build cache, unless the namespace was not created for the project.
+  /// Deletes the build cache, but only if the namespace was created for the project.
   public func removeBuildCache() async throws {
     guard try await client.get(namespace.path)?.label(ComposeMetadata.project) == name else {
       return

@@ -21,7 +21,8 @@ extension ProjectClient {
       try await client.perform(workload.stopWrite(after: suspend(workload)))
       _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isTerminating }
     }
-    // A service without pods has no files that this command could lose.
+    // A service that had no pods needs no placeholder pod, because it has no container files that
+    // this command could lose.
     let hadNoPod = workload.isActive && workload.containers.isEmpty
     if keepingFiles, !hadNoPod { try await reserveFiles(ofStopped: workload) }
     if workload.isActive { report("\(workload.name) stopped") }

@@ -30,8 +30,8 @@ public struct ProjectClient: Sendable {
 
   var namespace: ObjectAddress { ObjectAddress("v1", "Namespace", name: name) }
 
-  /// Returns the path that lists these services' pods or Services, or all of the project's if
-  /// `services` is empty.
+  /// Returns the API path that lists the pods or Services of the given Compose services, or those
+  /// of the whole project if `services` is empty.
   func listPath(_ plural: String, of services: [String]) -> String {
     let filter = services.isEmpty ? "" : "%20in%20(\(services.joined(separator: ",")))"
     return
@@ -40,7 +40,7 @@ public struct ProjectClient: Sendable {
 
   public func path(of container: Container) -> String { "\(namespace.path)/pods/\(container.pod)" }
 
-  /// Returns the project's Services, which have its node ports.
+  /// Returns the project's Kubernetes Services, from which its node ports can be read.
   public func services() async throws -> [JSONValue] {
     try await client.list(listPath("services", of: []))
   }
@@ -60,7 +60,8 @@ public struct ProjectClient: Sendable {
     return inventory
   }
 
-  /// Throws if the namespace is used by a project whose name as written differs.
+  /// Throws if the namespace is used by another project, whose name is written differently but maps
+  /// to the same namespace.
   public func checkNamespaceOwner(is givenName: String) async throws {
     var inventory = ProjectInventory(project: name)
     for collection in inventory.collections
@@ -73,7 +74,8 @@ public struct ProjectClient: Sendable {
       "namespace \(name) belongs to project \(other); choose another name with -p NAME")
   }
 
-  /// Creates the namespace. An existing one gains a label only if it was created for the project.
+  /// Creates the project's namespace. If it exists and was created for the project, adds the label
+  /// `ComposeMetadata.sharing` where the project needs it.
   public func createNamespace(for translation: ProjectTranslation) async throws {
     let desired = translation.namespaceObject
     if let found = try await client.get(namespace.path), found.object != nil {
@@ -98,8 +100,8 @@ public struct ProjectClient: Sendable {
     _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
-  /// Creates the workload, or replaces a Deployment. Server-side apply would reject a container
-  /// port that is published twice.
+  /// Creates or updates a workload. It does not use server-side apply, which would reject a
+  /// container port that is published twice.
   func createOrReplace(workload: JSONValue, over existing: ServiceWorkload?) async throws {
     let address = workload.address
     do {
@@ -107,7 +109,7 @@ public struct ProjectClient: Sendable {
         return try await createWaitingForQuota(workload)
       }
     } catch let failure as APIFailure where failure.status == 409 {
-      // Another command has created it.
+      // Another command has created the workload in the meantime.
     }
     if let update = existing?.inPlaceUpdateWrite(to: workload) {
       try await client.perform(update)
@@ -120,7 +122,7 @@ public struct ProjectClient: Sendable {
 }
 
 extension JSONValue {
-  /// Every object of a `Translation` has an address.
+  /// The object's address. Every object of a `Translation` has one.
   var address: ObjectAddress {
     guard let address = ObjectAddress(of: self) else { preconditionFailure("a nameless object") }
     return address

@@ -19,7 +19,7 @@ public struct ProjectLogs: Sendable {
   private let pods: String
   private let output: @Sendable (String) -> Void
 
-  /// An empty `services` selects all services.
+  /// Creates a log printer for the given services, or for all services if `services` is empty.
   public init(
     of services: [String], by projectClient: ProjectClient,
     output: @escaping @Sendable (String) -> Void
@@ -82,7 +82,8 @@ public struct ProjectLogs: Sendable {
           return code
         }
         guard !awaitsMore, containers.allSatisfy(\.isFinished) else { continue }
-        // A Deployment has no pod for a moment while it replaces one.
+        // Keep following if the project has a Deployment, which briefly has no pod while it
+        // replaces one.
         if try await !projectClient.inventory().hasServer { break }
       }
       return nil

@@ -12,7 +12,7 @@ public struct ComposeUpOperation: Sendable {
   public var removesOrphans = false
   /// Whether the run waits until all services are healthy, instead of only started.
   public var awaitsHealth = false
-  /// Whether existing volumes are expanded to the translation's size.
+  /// Whether existing volumes are expanded to the size that the translation requests.
   public var resizesVolumes = false
 
   private let projectClient: ProjectClient
@@ -20,7 +20,8 @@ public struct ComposeUpOperation: Sendable {
   private let inventory: ProjectInventory
   private let workloads: [ServiceWorkload]
   private var untouched: [ServiceWorkload] = []
-  /// The workloads that are deleted only just before they are created again, to keep their files.
+  /// The workloads to recreate. Each is deleted only immediately before it is created again, so
+  /// that its containers' files are preserved.
   private var rerun: [ObjectAddress] = []
 
   public init(_ translation: ProjectTranslation, by projectClient: ProjectClient) async throws {
@@ -74,7 +75,7 @@ public struct ComposeUpOperation: Sendable {
     try await projectClient.remove(
       stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
     for object in translation.supportingObjects { try await projectClient.apply(object) }
-    // Services may share a volume, so none starts before all volumes have their files.
+    // Services may share a volume, so all volumes are initialized before any service starts.
     try await prepareVolumes()
     try await startInOrder()
     try await projectClient.restartDependents(since: workloads)
@@ -115,7 +116,8 @@ public struct ComposeUpOperation: Sendable {
     }
   }
 
-  /// A quota or another StorageClass can limit a volume that was requested without a limit.
+  /// Reports the new volumes that have a size limit. A quota or another StorageClass can impose one
+  /// on a volume that was requested without a limit.
   private func reportSizeLimits() async throws {
     for claim in translation.claims where !inventory.containsObject(claim) {
       guard
@@ -139,7 +141,7 @@ public struct ComposeUpOperation: Sendable {
 
   /// Creates the missing claims, and initializes them with the files from their images.
   public func prepareVolumes() async throws {
-    // A claim may have been enlarged since, and cannot shrink.
+    // Do not update existing claims, because a claim may have been expanded and cannot shrink.
     for claim in translation.claims where !inventory.containsObject(claim) {
       try await projectClient.apply(claim)
     }
@@ -156,7 +158,8 @@ public struct ComposeUpOperation: Sendable {
     if let reason = await projectClient.rejectionReason(of: desired, isReplacement: exists) {
       throw service.field.error(reason)
     }
-    // Pod Security admits every workload, and rejects only its pods.
+    // Also check a pod, because Pod Security Admission accepts every workload and rejects only its
+    // pods.
     let pod = ObjectAddress("v1", "Pod", namespace: projectClient.name, name: desired.name)
       .makeObject(desired.at("spec", "template"))
     if exists, service.replicas > 0,
@@ -228,7 +231,8 @@ public struct ComposeUpOperation: Sendable {
     do { try existing.checkNoExitedReplica() } catch { projectClient.report("warning: \(error)") }
   }
 
-  /// Returns the name of the existing containers' files, unless the containers are recreated.
+  /// Returns the name under which the node stores the files of the service's existing containers,
+  /// or nil if the containers will be recreated.
   private func retainedFilesName(of service: Service) -> String? {
     let existing = workloads.first { !recreates && $0.address.name == service.objectName }
     return existing?.retainedFilesName(keptFor: service, in: translation)

@@ -20,7 +20,7 @@ extension SwarmSession {
     try await delete(fetchState().objectAddresses(ofUnused: file))
   }
 
-  /// Creates or replaces a stack's secret or config, and returns it as it was stored.
+  /// Creates or replaces a stack's secret or config, and returns the stored object.
   func store(_ file: SwarmSecretOrConfig) async throws -> SwarmSecretOrConfig {
     try await ensureNamespace(named: SwarmMetadata.defaultNamespace)
     let stored = try await client.apply(

@@ -22,7 +22,8 @@ extension SwarmSession {
       }
       try state.put(try await store(file))
     }
-    // The copies of files are named by revisions, which are known only now.
+    // Plan again, because the names of the copies of secrets and configs contain their resource
+    // versions, which are known only now.
     let plans = try state.plans(for: stack.specs)
     for plan in plans {
       let name = plan.spec.name

@@ -31,7 +31,8 @@ extension JSONValue {
 
   var objectLabels: [String: String] { self[at: "metadata.labels"].entries }
 
-  /// The object's `SwarmMetadata.record` annotation, or null if it cannot be parsed.
+  /// The parsed JSON of the object's `SwarmMetadata.record` annotation, or null if it cannot be
+  /// parsed.
   var record: JSONValue {
     get {
       let text = self[at: "metadata.annotations"][key: SwarmMetadata.record].plainText

@@ -6,7 +6,8 @@ public enum SwarmMetadata {
   public static let managed = "swarm.keelson.dev/managed"
   /// The label on secrets and configs.
   public static let original = "swarm.keelson.dev/original"
-  /// The label on the copies that pods mount. Its value names the original.
+  /// The label on the per-namespace copies of secrets and configs that pods mount. Its value is the
+  /// name of the original.
   public static let copyOf = "swarm.keelson.dev/copy-of"
 
   /// The label of a drained node, on which no task runs.

@@ -6,13 +6,13 @@ import Linux
 import MesosCore
 import Transport
 
-/// The readers of `/v2/events`.
+/// The open event streams of the clients of `/v2/events`.
 final class MarathonEventSubscribers {
   private var readers: [(call: AddOnCall, types: Set<String>)] = []
   private var heartbeat: RepeatingTimer?
 
   init(loop: EventLoop) {
-    // An empty line keeps proxies from closing a quiet stream.
+    // Send an empty line periodically, so that proxies do not close an idle stream.
     heartbeat = loop.scheduleRepeating(every: .seconds(10)) { [unowned self] in
       for reader in readers { reader.call.send("\r\n") }
     }

@@ -38,6 +38,6 @@ extension JSONValue {
 }
 
 extension WallTime {
-  /// Marathon writes times, and so versions, with milliseconds.
+  /// The time in Marathon's format, with milliseconds. Marathon also uses it for versions.
   var marathonText: String { rfc3339Micro.dropLast(4) + "Z" }
 }

@@ -6,7 +6,8 @@ enum MarathonLimits {
   static let portsMax = 100
   static let dependenciesMax = 200
   static let idBytesMax = 253
-  /// A deployment is one object, and the store's limit is 1.5 MiB.
+  /// The maximum size of a deployment. It is stored as one object, and the store's limit is 1.5
+  /// MiB.
   static let deploymentBytesMax = 1 << 20
   /// The number of recent deployments whose versions can be restored.
   static let deploymentsRetained = 1000

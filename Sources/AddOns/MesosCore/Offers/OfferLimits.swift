@@ -1,6 +1,7 @@
 /// The timeouts and limits of the add-on `offers`, which its help page documents.
 enum OfferLimits {
-  /// The time after which a node terminates a reservation, whether or not the add-on is running.
+  /// The time after which a node terminates a pod that reserves capacity for an offer, whether or
+  /// not the add-on is running.
   static let reservationSeconds: Int64 = 30
   /// The lifetime of an offer. The reservation's last second is left for creating the pods of an
   /// offer that is accepted late.

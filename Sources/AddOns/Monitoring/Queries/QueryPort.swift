@@ -24,7 +24,8 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
   private let registry: MetricsRegistry
   private var server: HTTPServer?
 
-  /// The required permission, which is the same as for a request through the API server.
+  /// The permission that a client needs. It is the same as for a request through the API server's
+  /// proxy.
   private static let readPermission = AccessPermission(
     "get", "services/proxy", named: "prometheus:9090", in: "keelson-monitoring")
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"

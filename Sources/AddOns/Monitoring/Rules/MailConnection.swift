@@ -5,7 +5,7 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// The connection that carries one `SMTPSession`. Its timeout keeps it alive until it finishes.
+/// The connection for one `SMTPSession`. Its timeout timer retains it until the session finishes.
 final class MailConnection: ChannelDelegate {
   /// Receives the result, and whether the server was reachable.
   typealias Completion = (ReceiverIntegration.DeliveryResult, _ wasConnected: Bool) -> Void

@@ -7,7 +7,7 @@ import Linux
 import MonitoringCore
 import Transport
 
-/// Sends notifications. They are rare, so each has its own lookup and connection.
+/// Sends alert notifications. They are rare, so each uses its own DNS lookup and connection.
 final class NotificationSender {
   typealias Completion = (ReceiverIntegration.DeliveryResult) -> Void
 
@@ -20,7 +20,7 @@ final class NotificationSender {
     let body: String
     let integration: ReceiverIntegration
     let completion: Completion
-    /// The request that follows a redirect.
+    /// The request to send after a redirect, or nil before any redirect.
     var request: ExternalRequest?
   }
 
@@ -32,7 +32,7 @@ final class NotificationSender {
     self.loop = loop
   }
 
-  /// Calls `completion` once, on the loop.
+  /// Sends a notification, and calls `completion` once on the event loop.
   func post(
     _ body: String, to integration: ReceiverIntegration, listed: [String: [JSONValue]] = [:],
     completion: @escaping Completion
@@ -56,7 +56,7 @@ final class NotificationSender {
     _ path: String, orFail fail: @escaping Completion, then proceed: @escaping ([JSONValue]) -> Void
   ) {
     let (fail, proceed) = (LoopBound(fail, on: loop), LoopBound(proceed, on: loop))
-    // The task needs no owner, because the request's timeout bounds it.
+    // The task is never cancelled, because the request's timeout limits its duration.
     Task(executorPreference: loop) { [client, loop] in
       do {
         let objects = try await client.list(path)
@@ -67,7 +67,8 @@ final class NotificationSender {
     }
   }
 
-  /// Connects to exactly the addresses that were checked, because a second lookup may differ.
+  /// Resolves and checks the target's addresses, and sends the message. It connects only to the
+  /// checked addresses, because a second DNS lookup may return others.
   private func deliver(_ message: Message, to target: NotificationTarget) {
     let proxy: HTTPProxy?
     do {
@@ -77,12 +78,13 @@ final class NotificationSender {
     }
     let isPrivileged = message.integration.origin.isPrivileged
     let (host, port) = target.address
-    // A proxy that the namespace has chosen is subject to the same rule as a server.
+    // A proxy that is configured in the AlertmanagerConfig must pass the same address check as a
+    // server.
     let chosenProxy = target.proxyURL == nil ? nil : proxy?.url
     loop.offload(to: dialers) {
       Result { () throws(ResolveError) -> (checked: [SocketAddress], proxy: [SocketAddress]) in
         guard proxy != nil else { return (try HostNameResolver.resolve(host, port: port), []) }
-        // Often only the proxy can resolve external names.
+        // Ignore a failed lookup, because often only the proxy can resolve external names.
         let known = isPrivileged ? nil : try? HostNameResolver.resolve(host, port: port)
         guard let chosenProxy else { return (known ?? [], []) }
         return (known ?? [], try HostNameResolver.resolve(chosenProxy.host, port: 0))

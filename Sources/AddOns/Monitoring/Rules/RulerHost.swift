@@ -12,7 +12,8 @@ final class RulerHost {
   private var watches: [Task<Void, Never>] = []
   /// The number of notifications and file writes in progress.
   private var unfinishedCount = 0
-  /// Two threads, so that one slow group does not block the others.
+  /// The threads that evaluate rule groups. There are two, so that one slow group does not block
+  /// the others.
   private let evaluators: WorkerPool
   private let writer: WorkerPool
   private let sender: NotificationSender
@@ -53,8 +54,8 @@ final class RulerHost {
     }
   }
 
-  /// Runs the loop until the notifications in progress are recorded in the file, so that none is
-  /// sent twice.
+  /// Stops the host. Runs the event loop until the notifications in progress are recorded in the
+  /// state file, so that none is sent twice.
   func stop() {
     for watch in watches { watch.cancel() }
     _ = loop.run(atMost: Self.stopTimeMax, until: { unfinishedCount == 0 })
@@ -144,7 +145,7 @@ final class RulerHost {
   private func report(_ warning: AlertingWarning) {
     logger.warn(warning.message, ["object": warning.origin.description])
     let path = "/api/v1/namespaces/\(warning.origin.namespace)/events"
-    // The task needs no owner, because the request's timeout bounds it.
+    // The task is never cancelled, because the request's timeout limits its duration.
     Task(executorPreference: loop) { [client, logger] in
       do {
         try await client.create(warning.kubernetesEvent(at: Machine.wallTime()), in: path)

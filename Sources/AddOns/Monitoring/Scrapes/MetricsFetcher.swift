@@ -27,7 +27,8 @@ final class MetricsFetcher {
     self.loop = loop
   }
 
-  /// Calls `completion` once, on the loop. The caller keeps the connection for the next scrape.
+  /// Fetches a target's metrics, and calls `completion` once on the event loop. The caller keeps
+  /// `connection` for the next scrape.
   func fetch(
     _ target: ScrapeTarget, over connection: inout TargetConnection?,
     completion: @escaping (Outcome) -> Void
@@ -65,7 +66,7 @@ final class MetricsFetcher {
   ) {
     guard let client else { preconditionFailure("only a cluster's nodes are asked this way") }
     let completion = LoopBound(completion, on: loop)
-    // The task needs no owner, because the timeout bounds it.
+    // The task is never cancelled, because the timeout limits its duration.
     Task(executorPreference: loop) { [loop] in
       let outcome: Outcome
       do {

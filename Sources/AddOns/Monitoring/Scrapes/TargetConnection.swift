@@ -33,7 +33,7 @@ final class TargetConnection {
   func close() { client.close() }
 }
 
-/// The TLS context for some targets.
+/// A TLS context that is shared by the targets with the same TLS settings.
 final class TargetTLSContext {
   let context: TLSContext
   /// An in-memory file for a key from a Secret, because OpenSSL reads keys from files.
@@ -63,7 +63,8 @@ final class TargetTLSContext {
     do {
       context = try TLSContext(settings)
     } catch {
-      // The path means nothing to the author of the Secret.
+      // Hide the path of the in-memory key file, which would mean nothing to the author of the
+      // Secret.
       switch error {
       case .file(path, _, _), .encryptedKey(path), .keyMismatch(path, _): throw InvalidClientCertificateError()
       default: throw error

@@ -37,15 +37,15 @@ extension JSONField {
     }
   }
 
-  /// Returns an error for each member that is not in `known`.
+  /// Returns an error for each member of the object that is not in `known`.
   func unsupportedMemberErrors(beside known: [String]) -> [JSONFieldError] {
     names.filter { !known.contains($0) }.map {
       self[$0].error("is not supported; supported fields: \(known.joined(separator: ", "))")
     }
   }
 
-  /// Returns an error for each member that is not in `known`, which states that the member is
-  /// ignored.
+  /// Returns an error for each member that is not in `known`. Each message states that the member
+  /// is ignored.
   func ignoredMemberErrors(beside known: [String]) -> [JSONFieldError] {
     unsupportedMemberErrors(beside: known).map { $0.withConsequence("The field is ignored") }
   }

@@ -8,7 +8,8 @@ extension Ruler {
     ["alerts": .array(groups.valuesByKey.flatMap(\.state.alerts).map(\.page))]
   }
 
-  /// The type `alert` or `record` omits the rules of the other kind.
+  /// Returns the data of `/api/v1/rules`. If `type` is `alert` or `record`, only rules of that kind
+  /// are included.
   public func rulesResponse(type: String?) -> JSONValue {
     ["groups": .array(groups.valuesByKey.map { $0.groupJSON(type: type) })]
   }

@@ -23,12 +23,12 @@ public struct Ruler: Core {
   }
 
   public enum Effect {
-    /// The host must respond with `evaluated`.
+    /// Evaluate a rule group. The host must respond with `evaluated`.
     case evaluate(GroupEvaluation)
     case append([(labels: Labels, sample: Sample)])
     /// Send this notification body. The host must respond with `posted`.
     case post(String, to: ReceiverIntegration)
-    /// The host must respond with `saved`, even after a failure.
+    /// Save the alerts to disk. The host must respond with `saved`, even after a failure.
     case save(SavedAlerts)
     case warn(AlertingWarning)
     case wake(at: Instant)
@@ -39,7 +39,7 @@ public struct Ruler: Core {
   private var notifier: Notifier
   private var ruleObjects = ParsedObjects<[RuleGroup]>()
   private var configurations = ParsedObjects<AlertRoutingConfig>()
-  /// The saved alerts, until the rules have been listed.
+  /// The alerts that were loaded from disk. They are held here until the rules have been listed.
   private var restored: SavedAlerts?
   private var needsRouting = false
   private var needsSaving = false
@@ -57,7 +57,8 @@ public struct Ruler: Core {
   public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
     let now = moment.wall.milliseconds
     for event in events { handle(event, now: now, into: &effects) }
-    // Before the rules are known, every alert would seem to have resolved.
+    // Wait until the rules have been listed. Otherwise every restored alert would appear to have
+    // resolved.
     guard restored == nil else { return }
     for key in groups.keys.sorted() {
       if let evaluation = groups[key]?.startEvaluation(now: now, externalURL: externalURL) {
@@ -122,7 +123,8 @@ public struct Ruler: Core {
     let (before, after) = (group.state.alerts, outcome.state.alerts)
     // Even without a change, a repeat may be due, or a full outbox may have space again.
     needsRouting = true
-    // Values and annotations may change at each evaluation, and are not worth a write.
+    // Save only if the set of alerts or their firing state has changed. Values and annotations may
+    // change at each evaluation, and do not justify a write.
     if !before.elementsEqual(after, by: { $0.labels == $1.labels && $0.isFiring == $1.isFiring }) {
       needsSaving = true
     }

@@ -8,7 +8,8 @@ import PromQL
 struct ScrapeAnnotatedObject {
   let object: ClusterObject
   let role: DiscoveryRole
-  /// Whether the object's series may name another namespace and job, as those of an exporter do.
+  /// Whether the object's series may set their own `namespace` and `job` labels, as those of an
+  /// exporter do.
   let isTrusted: Bool
 
   /// The label of a namespace whose annotated objects are trusted.

@@ -6,9 +6,9 @@ extension IPAddress {
     "169.254.0.0/16", "100.100.100.200/32", "fd00:ec2::/32",
   ].compactMap { IPRange($0) }
 
-  /// Whether an object in any namespace may make the monitor connect to this address. Servers on
-  /// the control plane host's loopback or link-local addresses trust callers because they are on
-  /// that host.
+  /// Whether objects in all namespaces may make the monitor connect to this address. Loopback and
+  /// link-local addresses are excluded, because servers there trust any caller on the control plane
+  /// host.
   var isOpenToAllNamespaces: Bool {
     isUnicast && !Self.metadataRanges.contains { $0.contains(self) }
   }

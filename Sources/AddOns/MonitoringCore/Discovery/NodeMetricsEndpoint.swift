@@ -22,8 +22,8 @@ public struct NodeMetricsEndpoint: Sendable {
     resources,
   ]
 
-  /// The resource endpoint without its container series. cAdvisor's endpoint has them too, and sums
-  /// would count them twice.
+  /// The `/metrics/resource` endpoint without its container series. cAdvisor's endpoint has the
+  /// same series, so sums would count them twice.
   private static var resources: NodeMetricsEndpoint {
     var page = NodeMetricsEndpoint(job: "kubelet", path: "/metrics/resource")
     do {

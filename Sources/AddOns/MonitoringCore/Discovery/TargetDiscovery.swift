@@ -15,7 +15,7 @@ public struct TargetDiscovery: Sendable {
 
   static let targetsMax = 10_000
 
-  /// `interval` is the default scrape interval.
+  /// Discovers the targets among the objects. `interval` is the default scrape interval.
   public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
   {
     let (nodes, candidates) = (objects[.nodes], ScrapeCandidateFinder(objects))
@@ -84,7 +84,7 @@ public struct TargetDiscovery: Sendable {
   }
 }
 
-/// Targets are found either among pods, or among the endpoints of Services.
+/// Where targets are discovered: among pods, or among the endpoints of Services.
 enum DiscoveryRole: String {
   case pod, service
 

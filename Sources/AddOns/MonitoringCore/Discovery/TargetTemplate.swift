@@ -4,8 +4,8 @@ import JSON
 import Objects
 import PromQL
 
-/// Creates targets from candidates. As in Prometheus, the parts of the URL are labels until then,
-/// so that relabeling can change them.
+/// Creates scrape targets from candidates. As in Prometheus, the parts of the URL are first
+/// represented as labels, so that relabeling can change them.
 struct TargetTemplate {
   let pool: String
   var settings: ScrapeSettings

@@ -30,7 +30,8 @@ extension QueryAPIRequest {
       let value = pair.value.unicodeScalars.map { escapes[$0] ?? String($0) }.joined()
       return "\(pair.name)=\"\(value)\""
     }
-    // An empty label keeps the scraper from naming this server as the instance.
+    // An empty `instance` label keeps the scraping Prometheus from adding this server's address as
+    // the instance.
     if labels["instance"].isEmpty { pairs.append("instance=\"\"") }
     return pairs.joined(separator: ",")
   }

@@ -32,7 +32,8 @@ extension QueryAPIRequest {
     return Array(found)
   }
 
-  /// Clients of Prometheus 3 write the name `a.b_c` in a path as `U__a_2e_b__c`.
+  /// Decodes an escaped name in a URL path. Clients of Prometheus 3 write the name `a.b_c` as
+  /// `U__a_2e_b__c`.
   private static func unescapedLabelName(_ name: String) -> String? {
     guard name.hasPrefix("U__") else { return nil }
     let parts = name.dropFirst(3).split(byte: "_", omittingEmptySubsequences: false)

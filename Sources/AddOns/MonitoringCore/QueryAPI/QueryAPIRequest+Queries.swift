@@ -12,7 +12,8 @@ extension QueryAPIRequest {
     return try Self.body(of: try parseQuery().evaluate(at: time, over: source), at: time)
   }
 
-  /// Serves the link in an alert. Prometheus shows a graph there; this returns the values as JSON.
+  /// Serves the URL that an alert links to. Prometheus shows a graph at that URL, but this monitor
+  /// returns the values as JSON.
   func runAlertLinkQuery() throws -> Bytes {
     try QueryAPIRequest(parameters: [("query", self["g0.expr"])], now: now, source: source)
       .runInstantQuery()
@@ -44,8 +45,8 @@ extension QueryAPIRequest {
     return try Self.body(of: .matrix(series), at: end)
   }
 
-  /// Returns an empty list: exemplars are not stored, as in Prometheus without that feature flag,
-  /// but Grafana requests them.
+  /// Returns an empty list of exemplars, because Grafana requests them. They are not stored, as in
+  /// Prometheus with exemplar storage disabled.
   func exemplars() throws(BadRequest) -> JSONValue {
     _ = try parseQuery()
     return []

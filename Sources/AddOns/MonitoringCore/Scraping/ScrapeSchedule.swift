@@ -8,7 +8,8 @@ public struct ScrapeSchedule: Sendable {
   private let interval: Int64
   private let phase: Int64
 
-  /// Phases are multiples of this, so that the process wakes once for several targets.
+  /// The granularity of the targets' offsets within their intervals, so that the process wakes once
+  /// for several targets.
   private static let granularity: Int64 = 100
 
   public init(_ target: ScrapeTarget) {
@@ -30,7 +31,7 @@ public struct ScrapeSchedule: Sendable {
   }
 
   /// Returns the timestamp for a scrape's samples. An on-time scrape gets the planned time, because
-  /// regular intervals need no storage.
+  /// evenly spaced timestamps take no space in storage.
   public func sampleTime(planned: Int64, now: Int64) -> Int64 {
     abs(now - planned) <= tolerance ? planned : now
   }

@@ -17,7 +17,7 @@ public struct ScrapeTarget: Equatable, Sendable {
     case url(URL)
     /// The API server serves the metrics at this path.
     case apiServer(path: String)
-    /// The monitor generates the metrics with this name itself.
+    /// The monitor itself generates the metrics, from the built-in source with this name.
     case builtIn(String)
 
     public var description: String {
@@ -54,14 +54,16 @@ public struct ScrapeTarget: Equatable, Sendable {
 
   public var identity: Identity { Identity(source: source, labels: labels) }
 
-  /// Returns the namespace for which a series counts. A team could otherwise use up the cluster's
-  /// share by creating many objects, for which the cluster's own targets have series.
+  /// Returns the namespace against whose series limit a series counts. Series from the cluster's
+  /// own targets count against the namespace that they describe, so that a team cannot exhaust the
+  /// cluster's limit by creating many objects.
   func owningNamespace(of series: Labels) -> String {
     origin?.namespace
       ?? (series["namespace"] == "kube-system" ? SeriesCapacityQuota.cluster : series["namespace"])
   }
 
-  /// Returns the problem to report on the target's object if its series do not fit.
+  /// Returns the problem to report on the object that defined the target, if the failure is an
+  /// exceeded series limit.
   public func problem(for failure: ScrapeFailure) -> DiscoveryProblem? {
     guard case .tooManySeries = failure, let origin else { return nil }
     return DiscoveryProblem(subject: origin, message: "\(failure)", reason: "TooManySeries")

@@ -22,7 +22,8 @@ public struct Scraper: Sendable {
     /// The number of samples that were more than an hour old, or more than ten minutes in the
     /// future.
     public fileprivate(set) var outOfBoundsCount = 0
-    /// The namespaces whose series on one of the cluster's own targets exceeded their share.
+    /// The namespaces that exceeded their series limit in this scrape of one of the cluster's own
+    /// targets.
     public fileprivate(set) var fullNamespaces: Set<String> = []
     fileprivate var scrapedCount = 0
     fileprivate var postRelabelingCount = 0
@@ -61,7 +62,8 @@ public struct Scraper: Sendable {
     reportSeries = Report.metrics.map { name in
       var labels = target.labels
       labels[Labels.metricName] = name
-      // These series report an exceeded series limit, so the limit must not apply to them.
+      // The series limit must not apply to `up` and the `scrape_*` series, because they report that
+      // the limit was exceeded.
       return SeriesHandle(labels, ignoresLimit: true)
     }
   }

@@ -3,8 +3,9 @@ import PromQL
 
 /// The series that a target has recently exposed, by their text in the response.
 ///
-/// A known series is neither parsed nor relabeled again. Responses usually keep their order, so a
-/// series is mostly found by one comparison with the entry that followed in the last scrape.
+/// A known series is neither parsed nor relabeled again. Responses usually list series in the same
+/// order, so each entry records the entry that followed it in the last scrape, and most lookups
+/// need one comparison.
 struct SeriesCache {
   private var entries: [Entry] = []
   private var indexByText: [Bytes: Int] = [:]
@@ -85,7 +86,8 @@ struct SeriesCache {
 }
 
 extension SeriesHandle {
-  /// Appends through an optional handle without copying it.
+  /// Appends a sample to this series. As a mutating method, it can be called on an optional handle
+  /// without copying the handle.
   fileprivate mutating func append(_ sample: Sample, to writer: inout SeriesWriter)
     -> SeriesWriter.Outcome
   {

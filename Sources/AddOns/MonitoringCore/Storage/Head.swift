@@ -1,20 +1,21 @@
 import Base
 import PromQL
 
-/// The latest samples, in memory. Each head starts empty, so inactive series use no memory once
-/// their head has become a block.
+/// The head block, which holds the latest samples in memory. Each head starts empty, so inactive
+/// series use no memory once their head has been written to disk as a block.
 struct HeadBlock {
   /// The sequence number of the head. Its log and its block have the same number.
   let number: Int
   private(set) var index = SeriesLabelIndex()
   /// The time range of the samples, or nil until the first sample.
   private(set) var times: ClosedRange<Int64>?
-  /// While a query holds a copy of the head, an append copies one page instead of all rows.
+  /// The rows, divided into pages. While a query holds a copy of the head, an append therefore
+  /// copies only one page instead of all rows.
   private var pages: [[SeriesRow]] = []
 
   private static let rowsPerPage = 128
 
-  /// One series.
+  /// The labels and samples of one series in the head.
   struct SeriesRow {
     let labels: Labels
     fileprivate var lastTime: Int64 = -1
@@ -63,7 +64,8 @@ struct HeadBlock {
     return count - 1
   }
 
-  /// Returns the code of the value, or nil if the sample is not later than the row's last one.
+  /// Appends a sample to a row, and returns the encoded bits of its value. Returns nil if the
+  /// sample is not later than the row's last sample.
   mutating func append(_ sample: Sample, to row: Int) -> ValueCodec.Code? {
     let (page, offset) = row.quotientAndRemainder(dividingBy: Self.rowsPerPage)
     guard let code = pages[page][offset].append(sample) else { return nil }

@@ -37,8 +37,8 @@ struct SeriesLabelIndex {
     return chosen?.map { Int($0) } ?? Array(0..<count)
   }
 
-  /// Lists the rows that have the matcher's label with a value for which the matcher returns
-  /// `isAccepted`.
+  /// Returns the rows that have the matcher's label, and for whose value the matcher's result
+  /// equals `isAccepted`.
   private func rows(where matcher: LabelMatcher, returns isAccepted: Bool) -> [Int32] {
     let values = postings[matcher.name] ?? [:]
     if matcher.relation == (isAccepted ? .equals : .differs) { return values[matcher.value] ?? [] }

@@ -1,13 +1,14 @@
-/// Divides the capacity of a head between namespaces and the cluster's own jobs.
+/// Divides the series capacity of a head block between namespaces and the cluster's own jobs.
 ///
-/// The cluster can use all free capacity. A namespace can grow to four times the capacity that
-/// remains free, so that others always have some. An owner's usage in the previous head is reserved
-/// for it, up to an equal share for a namespace, so the order of the first scrapes does not matter.
+/// The cluster's jobs can use all free capacity. A namespace can use at most four times the
+/// capacity that remains free, so that some always remains for others. Each owner's usage in the
+/// previous head is reserved for it, up to an equal share for a namespace, so the order of the
+/// first scrapes does not matter.
 struct SeriesCapacityQuota {
   private let capacity: Int
   private var used: [String: Int] = [:]
   private var reserved: [String: Int] = [:]
-  /// The sum of what each owner uses or has reserved, whichever is more.
+  /// The sum, over all owners, of the larger of each owner's usage and its reservation.
   private var committed = 0
 
   /// The owner of the series that belong to no namespace.
@@ -17,7 +18,7 @@ struct SeriesCapacityQuota {
     self.capacity = capacity
   }
 
-  /// Returns whether a namespace may have `used`, if `free` is left for the others.
+  /// Returns whether a namespace may use the capacity `used` when `free` remains for the others.
   static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
 
   /// Allocates capacity for a series of this size. Returns false if the owner's share is exhausted.

@@ -7,7 +7,8 @@ public struct SeriesStorageLimits: Sendable {
   /// The maximum number of series in one head.
   public var seriesMax = 500_000
 
-  /// The label bytes that a head allows for each series of its limit.
+  /// The label bytes that a head allows per series. The total limit is this number times
+  /// `seriesMax`.
   static let labelBytesPerSeries = 1024
   /// The interval between log writes. A crash loses at most the samples of one interval.
   static let logInterval = Duration.seconds(2)

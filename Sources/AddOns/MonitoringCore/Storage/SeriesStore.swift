@@ -26,9 +26,10 @@ public struct SeriesStore: Core {
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    /// The operations of the last `perform` have completed, with this error if one failed.
+    /// The operations of the last `perform` effect have completed. The error is set if one of them
+    /// failed.
     case performed(DiskError?)
-    /// An `encode` has completed.
+    /// An `encode` effect has completed.
     case encoded(SealedHead)
   }
 
@@ -110,7 +111,8 @@ public struct SeriesStore: Core {
     guard let headStart else { return false }
     let age = moment.instant - headStart.instant
     let isFullAndOld = writer.isFull && age >= SeriesStorageLimits.fullHeadAgeMax
-    // The head would reject every sample until the clock has caught up.
+    // Also seal the head if the clock was set back, because it would reject every sample until the
+    // clock has caught up.
     let wallAge = Duration.milliseconds(moment.wall.milliseconds - headStart.wall.milliseconds)
     let isClockSetBack = wallAge < age - .seconds(10)
     return age >= limits.headAgeMax || log.byteCount >= limits.logBytesMax || isFullAndOld
@@ -134,7 +136,8 @@ public struct SeriesStore: Core {
   private mutating func nextDiskWork(at now: Instant) -> (DiskWork, [DiskOperation])? {
     if let path = garbage.popLast() { return (.removal, [.remove(path)]) }
     if let retryTime, now < retryTime { return nil }
-    // An encoded block makes its log unnecessary, and that log may be the file that fails.
+    // Skip the logs of heads that are already encoded as a block. Such a log is no longer needed,
+    // and it may be the file whose writes fail.
     let logs = sealed.filter { $0.file == nil }.map(\.log) + [log]
     if let log = logs.first(where: { !$0.isDurable }) {
       return (.log(log.path, end: log.byteCount), log.operations)

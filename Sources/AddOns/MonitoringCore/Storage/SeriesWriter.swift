@@ -9,8 +9,8 @@ public struct SeriesHandle: Sendable {
   fileprivate var head = -1
   fileprivate var row = 0
 
-  /// The series counts against `namespace`, or against the cluster if that is empty. With
-  /// `ignoresLimit`, even a full head accepts it.
+  /// Creates a handle. The series counts against the limit of `namespace`, or against the cluster's
+  /// limit if `namespace` is empty. If `ignoresLimit` is set, even a full head accepts the series.
   public init(_ labels: Labels, namespace: String = "", ignoresLimit: Bool = false) {
     (self.labels, self.namespace) = (labels, namespace)
     self.ignoresLimit = ignoresLimit

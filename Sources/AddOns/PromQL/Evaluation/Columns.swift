@@ -2,15 +2,16 @@
 /// order of their series.
 struct SamplesByStep {
   private var values: [Double]
-  /// For each index into a column, the index of the series that the value came from.
+  /// For each stored value, the index of the series that it came from.
   private(set) var owners: [Int]
-  /// Column n starts at `starts[n]` and ends at the start of the next.
+  /// The offset in `values` at which each column starts. A column ends where the next one starts.
   private var starts: [Int]
   private let steps: EvaluationSteps
   /// The range of steps outside which there are no values.
   let occupied: Range<Int>
 
-  /// Uses a counting sort, in time linear in the samples and the occupied steps.
+  /// Groups the samples by step with a counting sort, in time linear in the number of samples and
+  /// occupied steps.
   init(_ members: [TimeSeries], at steps: EvaluationSteps) {
     let first = members.compactMap { $0.samples.first?.time }.min().map(steps.index(at:)) ?? 0
     let last = members.compactMap { $0.samples.last?.time }.max().map(steps.index(at:)) ?? -1
@@ -49,7 +50,8 @@ struct SamplesByStep {
 }
 
 extension Evaluator {
-  /// Builds the columns, and charges for their steps, which may far outnumber their samples.
+  /// Groups the samples by step, and counts the steps against the query's work limit, because they
+  /// may far outnumber the samples.
   func samplesByStep(of members: [TimeSeries], at steps: EvaluationSteps) throws(QueryEvaluationError)
     -> SamplesByStep
   {

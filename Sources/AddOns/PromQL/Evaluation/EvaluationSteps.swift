@@ -12,7 +12,8 @@ struct EvaluationSteps: RandomAccessCollection {
     endIndex = end < start ? 0 : Int((end - start) / interval) + 1
   }
 
-  /// A subquery's steps are multiples of its interval, so they do not shift with the query time.
+  /// Creates the steps of a subquery. They are multiples of its interval, so they do not shift with
+  /// the query time.
   init(multiplesOf interval: Int64, in times: ClosedRange<Int64>) {
     let multiple = times.lowerBound / interval * interval
     let first = multiple < times.lowerBound ? multiple + interval : multiple

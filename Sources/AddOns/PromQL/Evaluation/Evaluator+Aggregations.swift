@@ -20,7 +20,7 @@ extension Evaluator {
     case .max: return try reduce { values, _ in values.greatest }
     case .count: return try reduce { values, _ in Double(values.count) }
     case .group: return try reduce { _, _ in 1 }
-    // Across series a single value has no variance, even if it is NaN.
+    // The variance of a group with a single value is 0, even if that value is NaN.
     case .stdvar: return try reduce { values, _ in values.count == 1 ? 0 : values.variance }
     case .stddev: return try reduce { values, _ in values.count == 1 ? 0 : values.deviation }
     case .quantile: return try reduce { values, step in values.quantile(parameter[step]) }
@@ -65,8 +65,8 @@ extension Evaluator {
     return selected.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
   }
 
-  /// Creates a series for each value of each member. Its labels are `key` and the value as a
-  /// string.
+  /// Splits each series into one series per distinct value, for `count_values`. Each result has the
+  /// labels `key`, and the value in the label `name`.
   private func split(_ members: [TimeSeries], key: Labels, byValueInto name: String) throws
     -> [TimeSeries]
   {
@@ -92,7 +92,7 @@ extension [TimeSeries] {
 }
 
 extension Double {
-  /// NaN comes last in both directions.
+  /// Returns whether this value sorts before `other`. NaN sorts last in both directions.
   fileprivate func isOrdered(before other: Double, _ isDescending: Bool) -> Bool {
     other.isNaN ? !isNaN : isDescending ? self > other : self < other
   }

@@ -1,6 +1,7 @@
 /// Reads samples from the source. Only one series' stored samples are in memory at a time.
 extension Evaluator {
-  /// Evaluates an instant selector: at each step the latest sample, unless it is old or stale.
+  /// Evaluates an instant selector. At each step it takes the latest sample, unless that is older
+  /// than the lookback period or is a stale marker.
   func evaluateInstantSelector(
     _ matchers: [LabelMatcher], _ timing: TimeModifiers, at steps: EvaluationSteps,
     value: (Sample) -> Double

@@ -5,7 +5,8 @@
 /// labels that has a sample at every step.
 final class Evaluator {
   let source: any SeriesSource
-  /// `@ start()` and `@ end()` mean the ends of this span, also within a subquery.
+  /// The time range of the query. `@ start()` and `@ end()` refer to its ends, even within a
+  /// subquery.
   let span: ClosedRange<Int64>
   private let limits: QueryLimits
   private var heldSamples = 0

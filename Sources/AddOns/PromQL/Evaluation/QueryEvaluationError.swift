@@ -6,7 +6,8 @@ public enum QueryEvaluationError: Error, Equatable, Sendable, CustomStringConver
   case tooManySamples(limit: Int)
   case tooMuchWork
   case sameLabels
-  /// Two series have the same key on the side that must have one series for each match.
+  /// Two series have the same matching labels on the side of the operator where they must be
+  /// unique.
   case manyToMany(key: Labels, isOnLeft: Bool, Labels, Labels)
   case implicitManyToOne
   case ambiguousGrouping

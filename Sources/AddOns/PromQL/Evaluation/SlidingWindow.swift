@@ -13,7 +13,7 @@ struct SlidingWindow {
     bounds(at: steps[0]).lowerBound...bounds(at: steps[steps.count - 1]).upperBound
   }
 
-  /// Both ends belong to the window, as in Prometheus 2.
+  /// Returns the window at an evaluation time. Both ends are inclusive, as in Prometheus 2.
   func bounds(at time: Int64) -> ClosedRange<Int64> {
     let end = (anchor ?? time) - offset
     return (end - length)...end

@@ -8,10 +8,11 @@ struct VectorMatching {
   let evaluator: Evaluator
 
   private var modifiers: BinaryOperation.Modifiers { operation.modifiers }
-  /// With `group_right` the left side is the one that has one series for each match.
+  /// Whether the left operand is the "one" side of the match, as with `group_right`.
   private var isSwapped: Bool { modifiers.cardinality == .oneToMany }
 
-  /// Keeps the samples that have a match at their step, or those that have none.
+  /// Returns the samples of `vector` that have a matching sample in `other` at the same step or, if
+  /// `isMatched` is false, those that have none.
   func samples(of vector: [TimeSeries], matchedIn other: [TimeSeries], are isMatched: Bool) throws
     -> [TimeSeries]
   {
@@ -27,7 +28,8 @@ struct VectorMatching {
     return result.filter { !$0.samples.isEmpty }
   }
 
-  /// Applies the operator to each pair. The result has the order of the side with many series.
+  /// Applies the operator to each matching pair of series. The result has the order of the "many"
+  /// side.
   func join(_ left: [TimeSeries], _ right: [TimeSeries]) throws -> [TimeSeries] {
     let (many, one) = isSwapped ? (right, left) : (left, right)
     let indicesByKey = indicesByKey(in: many)
@@ -52,8 +54,8 @@ struct VectorMatching {
     Dictionary(grouping: vector.indices) { modifiers.matching.key(of: vector[$0].labels) }
   }
 
-  /// Pairs one series with its partners. It starts a new series whenever the partner changes,
-  /// because labels may be copied from the partner.
+  /// Applies the operator to one series and its matching series on the other side. It starts a new
+  /// result series whenever the matching series changes, because labels may be copied from it.
   private func joinSeries(_ series: TimeSeries, with partners: [TimeSeries], _ columns: SamplesByStep) throws
     -> [TimeSeries]
   {
@@ -83,7 +85,7 @@ struct VectorMatching {
     return labels
   }
 
-  /// Checks the results that have one key in common.
+  /// Throws if the results for one set of matching labels are ambiguous at any step.
   private func checkUnique(_ results: [TimeSeries]) throws(QueryEvaluationError) {
     guard modifiers.cardinality == .oneToOne else {
       _ = try results.mergedByLabels(or: .ambiguousGrouping)
@@ -95,7 +97,7 @@ struct VectorMatching {
 }
 
 extension [TimeSeries] {
-  /// Counts for each step the series that have a sample there.
+  /// Returns, for each step, the number of series that have a sample at that step.
   func seriesCounts(at steps: EvaluationSteps) -> [Int] {
     var sizes = [Int](repeating: 0, count: steps.count)
     for series in self {

@@ -16,7 +16,8 @@ extension QueryExpression {
     }
   }
 
-  /// Adds parentheses unless the expression's operator has at least this precedence.
+  /// Returns the expression's layout, in parentheses unless its operator has at least the
+  /// precedence `least`.
   fileprivate func layout(binding least: Int) -> ExpressionLayout {
     let precedence: Int =
       switch self {

@@ -39,7 +39,7 @@ struct CumulativeHistogram {
 }
 
 extension Evaluator {
-  /// Series without a number in the label `le` are left out.
+  /// Evaluates `histogram_quantile`. Series whose label `le` is not a number are ignored.
   func histogramQuantile(
     _ fraction: QueryExpression, of vector: QueryExpression, at steps: EvaluationSteps
   ) throws

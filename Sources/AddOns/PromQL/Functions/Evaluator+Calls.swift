@@ -65,8 +65,8 @@ extension Evaluator {
     }
   }
 
-  /// Only a selector's samples have their own timestamps. Computed samples have the time of their
-  /// step.
+  /// Evaluates `timestamp`. Only a selector's samples have their own timestamps. Computed samples
+  /// have the time of their step.
   private func timestamps(of vector: QueryExpression, at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {
@@ -89,7 +89,8 @@ extension Evaluator {
 }
 
 extension QueryExpression {
-  /// The labels that a selector requires with `=`, and for which it has no later matcher.
+  /// The labels that a selector matches with `=`, except those for which it has another matcher
+  /// later.
   fileprivate var requiredLabels: Labels {
     var matchers: [LabelMatcher] = []
     if case .selector(let own, _) = self { matchers = own }

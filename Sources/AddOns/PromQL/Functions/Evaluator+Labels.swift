@@ -1,7 +1,7 @@
 import Regex
 
-/// Evaluates `label_replace` and `label_join`. Nested calls can double a label repeatedly, so its
-/// bytes are charged before they are allocated.
+/// Evaluates `label_replace` and `label_join`. Nested calls can double a label's length repeatedly,
+/// so its size is counted against the query's limits before it is allocated.
 extension Evaluator {
   func replaceLabel(_ arguments: [QueryExpression], at steps: EvaluationSteps) throws
     -> [TimeSeries]

@@ -46,7 +46,8 @@ extension Function {
     Function([.vector], .ofValue { value, _ in function(value) })
   }
 
-  /// Rounds to a multiple, and ties upwards. Dividing by the inverse keeps tenths exact.
+  /// Rounds to the nearest multiple of the scalar argument, with ties rounded up. Dividing by the
+  /// inverse of the argument keeps multiples of 0.1 exact.
   private static func round(_ value: Double, _ scalars: ScalarArguments) -> Double? {
     let inverse = scalars.columns.isEmpty ? 1 : 1 / scalars[0]
     return (value * inverse + 0.5).rounded(.down) / inverse
@@ -56,7 +57,8 @@ extension Function {
     bounds[1] < bounds[0] ? nil : goMax(bounds[0], goMin(bounds[1], value))
   }
 
-  /// As in Go's `math.Max`, infinity wins over NaN, NaN over all else, and 0 over -0.
+  /// Returns the greater value. As in Go's `math.Max`, +Inf takes precedence over NaN, NaN over all
+  /// other values, and 0 over -0.
   private static func goMax(_ first: Double, _ second: Double) -> Double {
     if first == .infinity || second == .infinity { return .infinity }
     if first.isNaN || second.isNaN { return .nan }
@@ -81,7 +83,7 @@ extension Function {
     return [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
   }
 
-  /// Sunday is 0. The year 1970 began on a Thursday.
+  /// Returns the day of the week, where Sunday is 0. 1 January 1970 was a Thursday.
   private static func weekday(_ time: WallTime) -> Int {
     let days = Int((time.milliseconds.inSeconds / 86_400).rounded(.down))
     return ((days + 4) % 7 + 7) % 7

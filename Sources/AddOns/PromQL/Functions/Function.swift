@@ -1,7 +1,7 @@
 /// A function of PromQL: its types, and how it is evaluated.
 struct Function: Sendable {
   private(set) var name = ""
-  /// The last parameter's type is also that of any further arguments.
+  /// The parameter types. Any further arguments have the type of the last parameter.
   let parameters: [QueryValueType]
   let argumentCounts: ClosedRange<Int>
   let result: QueryValueType
@@ -75,8 +75,9 @@ struct Function: Sendable {
     "label_replace": Function([.vector, .string], counts: 5...5, .labelReplace),
     "label_join": Function([.vector, .string], counts: 3...Int.max, .labelJoin),
     "histogram_quantile": Function([.scalar, .vector], .histogramQuantile),
-    // These drop all samples but native histograms, which are never stored. Dashboards for both
-    // kinds of histograms call them, and fall back on the buckets by `or`.
+    // These functions return no samples, because they apply only to native histograms, which are
+    // never stored. Dashboards that support both kinds of histograms call them, and use `or` to
+    // fall back to classic buckets.
     "histogram_count": Function([.vector], .ofValue { _, _ in nil }),
     "histogram_sum": Function([.vector], .ofValue { _, _ in nil }),
     "histogram_fraction": Function([.scalar, .scalar, .vector], .ofValue { _, _ in nil }),

@@ -1,4 +1,5 @@
-/// The samples of one series that a range vector has at one step. There is at least one.
+/// The samples of one series within a range vector's time range at one step. There is at least one
+/// sample.
 struct SampleWindow {
   private let samples: [Sample]
   private let allValues: [Double]

@@ -1,4 +1,4 @@
-/// The elementary functions, for a target that may not import the C library.
+/// The elementary mathematical functions, for a module that may not import the C library.
 ///
 /// The Swift standard library has the first six as compiler intrinsics. The others are derived from
 /// them by identities that lose no precision near zero. Special cases follow IEEE 754 section
@@ -11,7 +11,8 @@ enum ElementaryMath {
   static func sin(_ x: Double) -> Double { _sin(x) }
   static func cos(_ x: Double) -> Double { _cos(x) }
 
-  /// Integer powers are computed by squaring, so that `1024 ^ 3` is exact.
+  /// Raises `base` to a power. Integer powers are computed by repeated squaring, so that `1024 ^ 3`
+  /// is exact.
   static func pow(_ base: Double, _ exponent: Double) -> Double {
     if exponent == 0 || base == 1 || (base == -1 && exponent.isInfinite) { return 1 }
     guard let integerPart = UInt64(exactly: exponent.magnitude.rounded(.down)) else {
@@ -70,16 +71,17 @@ enum ElementaryMath {
   static func acosh(_ x: Double) -> Double { asinh((x - 1).squareRoot() * (x + 1).squareRoot()) }
   static func atanh(_ x: Double) -> Double { (logOfOnePlus(x) - logOfOnePlus(-x)) / 2 }
 
-  /// Returns the third side of a right triangle whose hypotenuse is 1.
+  /// Returns sqrt(1 - x²).
   private static func sqrtOneMinusSquare(_ x: Double) -> Double { ((1 - x) * (1 + x)).squareRoot() }
 
-  /// The quotient cancels the error of rounding 1 + x.
+  /// Returns log(1 + x). The factor `x / (sum - 1)` compensates for the rounding error of 1 + x.
   private static func logOfOnePlus(_ x: Double) -> Double {
     let sum = 1 + x
     return sum == 1 ? x : log(sum) * (x / (sum - 1))
   }
 
-  /// The quotient cancels the error of rounding exp(x) near 1.
+  /// Returns exp(x) - 1. The factor `x / log(power)` compensates for the rounding error of exp(x)
+  /// near 1.
   private static func expMinusOne(_ x: Double) -> Double {
     let power = exp(x)
     if x.magnitude > 1 { return power - 1 }

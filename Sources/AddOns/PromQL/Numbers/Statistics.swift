@@ -18,11 +18,11 @@ extension ArraySlice<Double> {
 
   var mean: Double {
     let (total, count) = (sum, Double(count))
-    // The sum may have overflowed where the mean does not.
+    // If the sum has overflowed, divide each value first, because the mean may still be finite.
     return total.isFinite ? total / count : reduce(0) { $0 + $1 / count }
   }
 
-  /// The extremes are NaN only if all values are.
+  /// The minimum and maximum values. They are NaN only if all values are NaN.
   var least: Double { reduce(.nan) { $1 < $0 || $0.isNaN ? $1 : $0 } }
   var greatest: Double { reduce(.nan) { $1 > $0 || $0.isNaN ? $1 : $0 } }
 
@@ -40,8 +40,8 @@ extension ArraySlice<Double> {
 
   var deviation: Double { variance.squareRoot() }
 
-  /// Interpolates between the two nearest values. NaN counts as the least of them. A fraction
-  /// below 0 or above 1 gives the infinity of that side.
+  /// Returns a quantile by interpolating between the two nearest values. NaN sorts before all other
+  /// values. A fraction below 0 gives -Inf, and one above 1 gives +Inf.
   func quantile(_ fraction: Double) -> Double {
     guard (0...1).contains(fraction) else { return fraction * .infinity }
     let ordered = sorted { $0 < $1 || ($0.isNaN && !$1.isNaN) }

@@ -1,4 +1,4 @@
-/// Describes the latest samples of a storage, which it holds in memory.
+/// A summary of the head block, which holds the storage's latest samples in memory.
 public struct HeadContents: Sendable {
   public let series: [Labels]
   public let chunkCount: Int

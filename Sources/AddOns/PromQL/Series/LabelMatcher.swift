@@ -8,7 +8,7 @@ public struct LabelMatcher: Sendable {
   public let value: String
   private let pattern: Pattern?
 
-  /// The raw values are PromQL's operators.
+  /// The comparison operators. The raw values are their PromQL syntax.
   public enum Relation: String, Sendable {
     case equals = "="
     case differs = "!="

@@ -11,7 +11,7 @@ struct BinaryOperation: Sendable {
     var returnsBool = false
     var matching = Grouping.allBut([])
     var cardinality = Cardinality.oneToOne
-    /// The labels that `group_left` and `group_right` copy from the side that has one series.
+    /// The labels that `group_left` and `group_right` copy from the "one" side of the match.
     var copiedLabels: [String] = []
   }
 
@@ -33,7 +33,7 @@ struct BinaryOperation: Sendable {
 
     static let powerPrecedence = 6
 
-    /// An operator with a higher number binds more tightly.
+    /// The operator's precedence. An operator with a higher number binds more tightly.
     var precedence: Int {
       switch self {
       case .set(.or): 1

@@ -90,7 +90,7 @@ enum Grouping: Sendable {
 struct Aggregation: Sendable {
   let kind: Kind
   let grouping: Grouping
-  /// The parameter, if the kind has one, and then the vector.
+  /// The arguments: the parameter, if the aggregation has one, followed by the vector.
   let arguments: [QueryExpression]
 
   enum Kind: String {

@@ -6,7 +6,8 @@ struct QueryLexer {
   private var offset = 0
   private var openParentheses = 0
   private var isInBraces = false
-  /// Within brackets, a colon separates two durations. Elsewhere it is part of a metric name.
+  /// Whether the lexer is within square brackets, where a colon separates two durations. Elsewhere
+  /// a colon is part of a metric name.
   private var isInBrackets = false
 
   private static let signsInBraces = ["=~", "!~", "!=", "=", ",", "}"]

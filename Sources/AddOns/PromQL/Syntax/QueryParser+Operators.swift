@@ -31,7 +31,8 @@ extension QueryParser {
     return modifiers
   }
 
-  /// Reads one of two keywords and the list after it, if such a keyword is next.
+  /// If the next token is the keyword `only` or `allBut`, reads it and the list of label names
+  /// after it. Otherwise returns nil.
   mutating func parseGrouping(only: String, allBut: String) throws(ParseError) -> Grouping? {
     if consume(only) { return .only(Set(try parseLabelNames())) }
     return consume(allBut) ? .allBut(Set(try parseLabelNames())) : nil

@@ -91,8 +91,8 @@ struct QueryParser {
     }
   }
 
-  /// Creates a node and limits the tree's depth, which a chain of operators increases without
-  /// nesting.
+  /// Creates a node, and throws if the tree is too deep. A chain of operators increases the depth
+  /// even without parentheses.
   func makeNode(_ expression: QueryExpression, at offset: Int, over children: [Node]) throws(ParseError)
     -> Node
   {

@@ -28,7 +28,8 @@ struct GoFormatDirective {
   }
 
   private init?(consuming rest: inout Substring) {
-    /// Consumes at most three characters, which is enough for digits and limits the output size.
+    /// Consumes at most three of these characters. The limit is enough for a width or a precision,
+    /// and bounds the output size.
     func consume(anyOf characters: String) -> Substring {
       let consumed = rest.prefix(3).prefix(while: characters.contains)
       rest.removeFirst(consumed.count)

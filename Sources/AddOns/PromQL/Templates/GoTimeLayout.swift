@@ -23,7 +23,8 @@ enum GoTimeLayout {
     return String(decoding: result, as: UTF8.self)
   }
 
-  /// Returns the value of each element. An element comes before those that are its prefixes.
+  /// Returns each layout element, such as `Jan`, with its value for this time. Longer elements are
+  /// listed before elements that are their prefixes.
   private static func layoutElementValues(of time: WallTime) -> KeyValuePairs<String, String> {
     func padded(_ number: Int, to digits: Int = 2) -> String {
       String("00\(number)".suffix(digits))

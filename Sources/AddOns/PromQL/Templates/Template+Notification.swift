@@ -27,8 +27,8 @@ extension Template {
 }
 
 extension TemplateValue {
-  /// Calls a method of Alertmanager's lists of alerts, labels and pairs. Returns nil for other
-  /// names.
+  /// Calls a method that Alertmanager defines on lists of alerts, labels or pairs. Returns nil if
+  /// there is no such method.
   func callMethod(_ name: String) throws(TemplateError) -> TemplateValue? {
     switch (self, name) {
     case (.list(let alerts), "Firing"), (.list(let alerts), "Resolved"):

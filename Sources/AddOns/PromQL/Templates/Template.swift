@@ -3,8 +3,8 @@ public import JSON
 /// A template in the language of Go's `text/template`, as in alerting rules and Docker's
 /// `--format`.
 ///
-/// It has pipelines, variables, `if`, `with` and `range`, and the functions of both. It lacks
-/// `define`, `template`, `block`, `break` and `continue`.
+/// It supports pipelines, variables, `if`, `with` and `range`, and the template functions of
+/// Prometheus and Docker. It does not support `define`, `template`, `block`, `break` or `continue`.
 public struct Template: Sendable {
   let nodes: [Node]
 

@@ -7,7 +7,8 @@ struct TemplateExpansion {
   private var variables: [(name: String, value: TemplateValue)]
   private let query: Template.Querier
   private var stepsLeft = 100_000
-  /// The escapes in the data, in the order in which `urlquery` must undo them.
+  /// The HTML entities with which the data was escaped, in the order in which `urlquery` must
+  /// decode them.
   var entities: [(entity: String, character: String)] = []
 
   init(fields: [String: TemplateValue], query: @escaping Template.Querier) {
@@ -54,7 +55,8 @@ struct TemplateExpansion {
     variables.removeSubrange(outerCount...)
   }
 
-  /// A `range` with one variable gives it the element, which is the last of the values.
+  /// Assigns values to a pipeline's variables, starting with the last. A `range` with one variable
+  /// therefore assigns the element, not the index.
   private mutating func bind(_ pipeline: Template.Pipeline, to values: [TemplateValue]) {
     for (name, value) in zip(pipeline.variables.reversed(), values.reversed()) {
       if pipeline.isDeclaration {

@@ -20,7 +20,7 @@ struct TemplateFunction: Sendable {
   static let named = ofGo.merging(ofPrometheus) { $1 }.merging(ofDocker) { $1 }
     .merging(ofAlertmanager) { $1 }
 
-  /// The methods that have arguments. The receiver is passed as the last one.
+  /// The methods that take arguments. The receiver is passed as the last argument.
   static let methods: [String: TemplateFunction] = [
     "Format": date,
     "Remove": withArguments(2) {
@@ -101,7 +101,7 @@ struct TemplateFunction: Sendable {
   private static let ofDocker: [String: TemplateFunction] = [
     "json": withArguments(1) { .text($0[0].asJSON.text()) },
     "join": withArguments(2) {
-      // Alertmanager puts the separator first, and Docker last.
+      // In Alertmanager the separator is the first argument, and in Docker it is the last.
       let (list, separator) = $0[0].isText ? ($0[1], $0[0]) : ($0[0], $0[1])
       return .text(
         try list.elements().map(\.element.description).joined(separator: separator.asText()))
@@ -166,7 +166,8 @@ struct TemplateFunction: Sendable {
   private static func replacing(_ pattern: String, with template: String, in text: String) throws
     -> String
   {
-    // Each character may be a match, so the product bounds the result size in advance.
+    // Every character may match, so the product of both lengths is an upper bound on the result
+    // size.
     guard template.utf8.count * text.utf8.count < 16 << 20 else { throw TemplateError.tooLarge }
     return try CapturingPattern(pattern).replacingMatches(in: text, with: template)
   }

@@ -21,7 +21,8 @@ struct TemplateLexer {
     while !rest.isEmpty {
       var text = consume(upTo: "{{")
       let hasAction = consume("{{")
-      // Without the space the minus belongs to a number.
+      // `{{-` trims white space only if a space follows it. Otherwise the minus sign belongs to a
+      // number.
       if rest.dropFirst().first.map(Self.spaces.contains) == true, consume("-") {
         while text.last.map(Self.spaces.contains) == true { text.removeLast() }
       }
@@ -60,7 +61,7 @@ struct TemplateLexer {
       }
     }
     if let sign = Self.signs.first(where: { consume($0) }) { return .word(sign) }
-    // A closing parenthesis keeps the fields that follow it, as in `(first .).Value`.
+    // A closing parenthesis and the fields that follow it form one token, as in `(first .).Value`.
     let end = rest.dropFirst().prefix { !" \t\r\n:=|,()}\"`".utf8.contains($0) }.endIndex
     defer { rest = rest[end...] }
     return .word(String(decoding: rest[..<end], as: UTF8.self))

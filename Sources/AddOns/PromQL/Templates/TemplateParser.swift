@@ -121,7 +121,8 @@ struct TemplateParser {
     throw Labels.isValidUnquoted(name: name) ? .undefinedFunction(name) : unexpected
   }
 
-  /// The next token's meaning, if that is a constant, the dot or a call without arguments.
+  /// The term for the next token, if that token is a constant, the dot or a function call without
+  /// arguments.
   private var simpleOperand: Template.Term? {
     if case .string(let text) = rest.first { return .constant(.text(text)) }
     let word = peekWord()
@@ -131,7 +132,8 @@ struct TemplateParser {
     return word == "." ? .dot : TemplateFunction.named[word].map { .call(word, $0, []) }
   }
 
-  /// Consumes the next word, and reads the names after its dots as fields.
+  /// Consumes the next word, such as `.Labels.job`, and returns a term that accesses those fields
+  /// of `term`.
   private mutating func parseFieldAccess(of term: Template.Term) throws(TemplateError) -> Template.Term {
     let parts = peekWord().split(byte: ".", omittingEmptySubsequences: false)
     let names = parts.dropFirst().map(String.init)

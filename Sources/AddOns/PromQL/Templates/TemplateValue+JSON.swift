@@ -5,7 +5,8 @@ extension TemplateValue {
     switch json {
     case .bool(let flag): self = .bool(flag)
     case .number:
-      // Swift 6.3.1's optimizer crashes here on `int64` followed by `double`, so the text is read.
+      // Parse the number's text, because Swift 6.3.1's optimizer crashes here on `int64` followed
+      // by `double`.
       let digits = json.text()
       self = Int(digits).map { .integer($0) } ?? .number(Double(digits) ?? .nan)
     case .string(let text): self = .text(text)

@@ -107,7 +107,8 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return list[index]
   }
 
-  /// Unlike Go, this compares an integer with a float, so that `gt $value 5` works.
+  /// Returns whether this value is less than `other`. Unlike in Go, an integer can be compared with
+  /// a float, so that `gt $value 5` works.
   func isLess(than other: TemplateValue) throws(TemplateError) -> Bool {
     isText ? try description < other.asText() : try asNumber() < other.asNumber()
   }

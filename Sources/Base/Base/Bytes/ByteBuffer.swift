@@ -138,6 +138,7 @@ public struct ByteBuffer: Sendable {
 /// Returns the number of bytes, 1 to 10, that `ByteBuffer.write(varint:)` writes for `value`.
 @inlinable
 public func varintLength(_ value: UInt64) -> Int {
-  // Each byte holds 7 bits. The multiplication divides by 7 exactly for 1...64 significant bits.
+  // Each byte holds 7 bits. For 1 to 64 significant bits, this expression equals the bit count
+  // divided by 7, rounded up.
   ((64 - (value | 1).leadingZeroBitCount) * 9 + 64) / 64
 }

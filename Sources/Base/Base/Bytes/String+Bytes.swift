@@ -1,5 +1,6 @@
-// The standard library works on grapheme clusters and canonical equivalence: a combining mark hides
-// the "/" before it, and the Kelvin sign equals "K". Kernels, shells and Kubernetes work on bytes.
+// Byte-based string operations. The standard library compares grapheme clusters by canonical
+// equivalence, so "/" followed by a combining mark does not match "/", and the Kelvin sign equals
+// "K". Kernels, shells and Kubernetes compare bytes.
 
 extension StringProtocol where SubSequence == Substring {
   /// The text without leading and trailing white space.
@@ -111,7 +112,8 @@ public struct ExactString: Hashable, Comparable, ExpressibleByStringLiteral, Sen
   }
 
   public func hash(into hasher: inout Hasher) {
-    // The hash of `String` would let a client make any number of equivalent spellings collide.
+    // Hash the bytes. `String` gives canonically equivalent strings the same hash, which would let
+    // a client create any number of collisions.
     var contiguous = string
     // Safety: the buffer does not leave the closure.
     contiguous.withUTF8 { unsafe hasher.combine(bytes: UnsafeRawBufferPointer($0)) }

@@ -20,8 +20,9 @@ extension String {
     let own = unsafe unsafeBitCast(self, to: (UInt64, UInt64).self)
     let others = unsafe unsafeBitCast(other, to: (UInt64, UInt64).self)
     if own == others { return true }
-    // This bit marks a string of up to 15 bytes, stored in the two words. The layout is part
-    // of Swift's ABI, and StringBytesTests check it. Most names of JSON members are such strings.
+    // Bit 61 marks a small string of up to 15 bytes, which is stored inline, so two small strings
+    // with different words differ. Most JSON member names are small strings. The layout is part of
+    // Swift's ABI, and StringBytesTests check it.
     if own.1 & others.1 & 1 << 61 != 0 { return false }
     return utf8.count == other.utf8.count && compareBytes(to: other) == 0
   }

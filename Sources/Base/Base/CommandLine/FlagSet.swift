@@ -6,13 +6,13 @@
 public struct FlagSet: Sendable {
   public enum Kind: Hashable, Sendable {
     case text
-    /// `--name` alone means true; a value needs `=`.
+    /// A Boolean flag. `--name` alone means true, and an explicit value must follow `=`.
     case boolean
     /// A signed 64-bit number in decimal.
     case integer
-    /// Go's notation, such as `5s`, `100ms` or `1h30m`.
+    /// A duration in Go's notation, such as `5s`, `100ms` or `1h30m`.
     case duration
-    /// May be given many times; every occurrence counts, in order.
+    /// A flag that may be given several times. All values are kept, in order.
     case repeated
   }
 

@@ -1,6 +1,6 @@
 /// An error in the command-line flags.
 public enum FlagError: Error, Hashable, Sendable {
-  /// `flag` as it was typed, dashes included.
+  /// An unknown flag. `flag` is the text as the user typed it, including dashes.
   case unknown(flag: String, nearest: String?)
   case missingValue(flag: String, expected: String)
   case invalidValue(flag: String, value: String, source: FlagSource, expected: String)

@@ -4,7 +4,7 @@ public struct TextTable: Sendable {
   /// The number of spaces after the widest cell of a column.
   private var gap = 2
   private var widthMin = 0
-  /// Whether the last cell of a short row widens its column.
+  /// Whether the last cell of each row counts towards the width of its column.
   private var measuresLastCell = true
   private var widths: [Int] = []
 

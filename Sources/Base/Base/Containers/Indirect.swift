@@ -18,7 +18,8 @@ public struct Indirect<Value> {
 /// An optional property that is stored on the heap, with no allocation while it is nil.
 @propertyWrapper
 public struct IndirectOptional<Value> {
-  // With an indirect enum, Swift 6.3 crashes on a `consuming` parameter that has such a property.
+  // The heap storage. It is a class, because Swift 6.3 crashes on a `consuming` parameter that has
+  // a property of an indirect enum type.
   @usableFromInline final class Box {
     @usableFromInline let value: Value
 
@@ -34,7 +35,8 @@ public struct IndirectOptional<Value> {
     set { self = Self(wrappedValue: newValue) }
     _modify {
       var value = wrappedValue
-      // A second reference would make the caller copy the collections in the value.
+      // Release the box during the mutation, because a second reference would force a copy of the
+      // collections in the value.
       box = nil
       defer { self = Self(wrappedValue: value) }
       yield &value

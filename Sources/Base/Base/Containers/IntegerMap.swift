@@ -1,4 +1,5 @@
-/// A key with a 64-bit word that distinguishes it from most other keys.
+/// A key of an `IntegerMap`. Its 64-bit `word` is used for hashing, and should differ for most
+/// keys.
 public protocol IntegerKey: Equatable {
   var word: UInt64 { get }
 }
@@ -100,7 +101,8 @@ public struct IntegerMap<Key: IntegerKey, Value> {
     return slot
   }
 
-  /// Moves later entries up, so that no search ends at the gap (Knuth 6.4, algorithm R).
+  /// Empties a slot, and moves later entries back so that lookups do not stop at the empty slot
+  /// (Knuth 6.4, algorithm R).
   @inlinable
   mutating func clearSlot(_ slot: Int) {
     let mask = slots.count - 1

@@ -37,8 +37,9 @@ public enum DiskOperation: Equatable, Sendable {
   case rename(FilePath, to: FilePath)
   case remove(FilePath)
 
-  /// The maximum size of a write that fills a file with zeros. Linux caches a file in folios as
-  /// large as the first write, and ext4 visits all blocks of a folio at each later write and sync.
+  /// The maximum size of one write when a file is filled with zeros. Linux caches a file in groups
+  /// of pages (folios) as large as the first write, and ext4 processes all blocks of a folio at
+  /// each later write and sync.
   public static let fillBytesMax = 32 << 10
 }
 

@@ -31,7 +31,8 @@ public struct IPv6Address: Hashable, Comparable, Sendable, LosslessStringConvert
     (left.high, left.low) < (right.high, right.low)
   }
 
-  /// Finds the only `::`; the outer nil means that there are two.
+  /// Returns the position of `::`, or `.some(nil)` if there is none. Returns nil if the text has
+  /// more than one.
   private static func gapPosition(in text: String) -> String.Index?? {
     var found: String.Index?
     var index = text.startIndex

@@ -273,7 +273,8 @@ extension KeyTree {
       return nil
     }
     let right = KeyTreeNode(leaf: true, in: &slab)
-    // Keys that are inserted in order fill their leaves completely.
+    // When appending to the last leaf, leave that leaf full, so that keys that are inserted in
+    // order fill their leaves completely.
     let isAppend = bound.position == leaf.count && leaf.next == nil
     leaf.moveTail(from: isAppend ? leaf.count : leaf.count / 2, to: right)
     right.next = leaf.next

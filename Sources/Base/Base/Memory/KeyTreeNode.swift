@@ -94,8 +94,8 @@
     guard first < count else { return (count, false) }
     let head = unsafe keyHead(key, from: prefixLength)
     let low = position(ofHead: head)
-    // The order of the heads is valid only if the key has the node's prefix, which one comparison
-    // checks.
+    // Comparing heads is valid only if the key starts with the node's common prefix. Check that
+    // against one stored key.
     let candidate = min(low, count - 1)
     let blob = unsafe keys[candidate].bytes
     let shared = unsafe commonPrefixLength(blob, key)
@@ -127,8 +127,8 @@
     return (low, false)
   }
 
-  /// Returns the first position whose head is not less than `head`. Its branches do not depend on
-  /// the heads, so none is mispredicted.
+  /// Returns the first position whose entry in `heads` is not less than `head`. The search has no
+  /// data-dependent branches, so none is mispredicted.
   func position(ofHead head: UInt64) -> Int {
     let count = self.count
     var block = first
@@ -147,8 +147,8 @@
     return bound.found ? bound.position : bound.position - 1
   }
 
-  /// Estimates `childPosition` without reading any key, unless heads are equal. The estimate is
-  /// wrong if the key lacks the node's prefix.
+  /// Estimates `childPosition` from `heads`, and reads complete keys only where those are equal.
+  /// The estimate is wrong if the key lacks the node's prefix.
   func likelyChildPosition(_ key: UnsafeRawBufferPointer) -> Int {
     let head = unsafe keyHead(key, from: prefixLength)
     let low = position(ofHead: head)
@@ -156,8 +156,8 @@
     return unsafe childPosition(key)
   }
 
-  /// Estimates a key's position in a leaf in the same way. Nil means that the leaf does not contain
-  /// it.
+  /// Estimates a key's position in a leaf, like `likelyChildPosition`. Returns nil if the leaf does
+  /// not contain the key.
   func likelyPosition(_ key: UnsafeRawBufferPointer) -> Int? {
     let head = unsafe keyHead(key, from: prefixLength)
     let low = position(ofHead: head)
@@ -167,7 +167,7 @@
     return bound.found ? bound.position : nil
   }
 
-  /// Recomputes the prefix from the outermost used keys, and the heads.
+  /// Recomputes the common prefix from the first and last used keys, and then recomputes `heads`.
   func recomputeKeyHeads() {
     let first = self.first
     guard first < count else {
@@ -267,8 +267,8 @@
   }
 }
 
-/// Returns eight bytes of `key` from `offset` on, big-endian and padded with zeros. Heads are
-/// ordered like their keys, except for ties.
+/// Returns eight bytes of `key` from `offset` on, big-endian and padded with zeros. These numbers
+/// sort in the same order as their keys, except that different keys may have equal numbers.
 func keyHead(_ key: UnsafeRawBufferPointer, from offset: Int) -> UInt64 {
   // Safety: loads stay within the buffer.
   if offset + 8 <= key.count {

@@ -2,7 +2,7 @@
 ///
 /// The length is fixed. The bytes change if the file is corrupted, and remain if it is deleted.
 public protocol MappedFile: AnyObject {
-  /// Valid as long as this object lives.
+  /// The mapped bytes. They are valid as long as this object lives.
   @unsafe var bytes: UnsafeRawBufferPointer { get }
   /// Releases the resident pages. They are loaded again on the next access.
   func releasePages()

@@ -20,8 +20,8 @@ public struct LazyValue<Value: Sendable>: ~Copyable, Sendable {
   }
 }
 
-/// The four numbers that were inserted last, as a property of an immutable class. Zero is always
-/// absent. If threads race, an insertion may be lost.
+/// A set of the four most recently inserted numbers, for use as a property of an immutable class.
+/// It never contains zero. If threads race, an insertion may be lost.
 public struct RecentNumbers: ~Copyable, Sendable {
   private let word = Atomic<UInt64>(0)
 

@@ -5,7 +5,8 @@
 /// lists. Larger blocks come from the system allocator. All memory is freed when the slab is
 /// destroyed.
 @safe struct SlabAllocator: ~Copyable {
-  /// Rounded sizes 16, 32, ... up to here are served from chunks.
+  /// The largest block size that is allocated from chunks. Sizes are rounded up to a multiple of
+  /// 16.
   static let classBytesMax = 4096
   private static let chunkBytes = 1 << 18
 

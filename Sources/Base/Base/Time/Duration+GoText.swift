@@ -20,7 +20,7 @@ extension Duration {
     }
 
     let isNegative = !skip("+") && skip("-")
-    // Only a single zero needs no unit.
+    // The only duration that needs no unit is `0`.
     if rest.elementsEqual("0".utf8) { rest.append(UInt8(ascii: "s")) }
     var total: Int128 = 0
     repeat {

@@ -7,8 +7,8 @@ public struct NFTableWriter: ~Copyable {
   public let name: String
   private let family: IPFamily
   private var kernel: NetlinkSocket
-  /// The expected generation of the ruleset, if no other writer has changed it since the table was
-  /// read.
+  /// The generation that the ruleset has unless another writer has changed the ruleset since the
+  /// table was read.
   private var generation: UInt32?
 
   private static let attemptsMax = 5
@@ -33,12 +33,12 @@ public struct NFTableWriter: ~Copyable {
         guard let repairs = try repairChanges(toward: layout, elements) else { break }
         return try commit(repairs)
       } catch .interrupted where attempt == Self.attemptsMax {
-        // Concurrent writes to other tables do not justify discarding this table's dynamic set
-        // elements.
+        // Concurrent writes to other tables interrupted the read. Do not recreate this table,
+        // because that would discard its dynamic set elements.
         throw .interrupted
       } catch {
-        // A dump is not a snapshot, so a retry may succeed. If none does, the table contains an
-        // object that cannot be read or deleted individually.
+        // A dump is not a consistent snapshot, so a retry may succeed. If all retries fail, the
+        // table contains an object that cannot be read or deleted individually, and is recreated.
         continue
       }
     }
@@ -90,8 +90,9 @@ public struct NFTableWriter: ~Copyable {
     return repairs
   }
 
-  /// The kernel marks a dump as interrupted after a write to any table, so a long dump would never
-  /// succeed on a busy host. A write to this set changes the generation and is detected next time.
+  /// Reads the elements of a set, and ignores concurrent changes. The kernel marks a dump as
+  /// interrupted after a write to any table, so a long dump would never succeed on a busy host. A
+  /// write to this set changes the ruleset generation, so the next check detects it.
   private mutating func readElements(_ set: NFTSet) throws(Errno) -> [NFTElement] {
     let request = NFTQuery.elementsRequest(of: set.name, in: name, family: family)
     return Array(try kernel.dump(request, ignoringChanges: true, NFTElement.decodeAll).joined())

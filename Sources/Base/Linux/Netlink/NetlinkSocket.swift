@@ -15,8 +15,8 @@ public struct NetlinkSocket: ~Copyable {
     case generic = 16
   }
 
-  /// The kernel fills the datagrams of a dump up to the size of the reader's buffer, but not beyond
-  /// this. Only a single entry can make one larger.
+  /// The maximum size of a dump's datagrams, however large the reader's buffer is. The kernel
+  /// exceeds it only for a single entry that is larger.
   private static let datagramBytes = 32768
   private static let dumpAttemptsMax = 20
   private static let replyTimeoutSeconds: Int32 = 10

@@ -1,4 +1,4 @@
-/// A rule is a list of statements. The first that does not match ends it.
+/// A list of statements. Evaluation of the rule stops at the first statement that does not match.
 public typealias NFTRule = [NFTStatement]
 
 /// A named list of rules. A packet that gets no verdict from them continues.

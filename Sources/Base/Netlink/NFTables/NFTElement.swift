@@ -57,7 +57,7 @@ public struct NFTTuple: Hashable, Sendable {
   }
 }
 
-/// An element of a set, or with a `value` of a map.
+/// An element of a set, or of a map if it has a `value`.
 public struct NFTElement: Hashable, Sendable {
   public let key: NFTTuple
   public let value: NFTTuple

@@ -18,7 +18,8 @@ struct NFTExpression {
 
   private static let first = registerNumber(0)
 
-  /// Every fourth register has an older number too, under which the kernel lists it.
+  /// Returns the kernel's number for a register. Every fourth register also has a legacy number,
+  /// which is used because the kernel reports that one in listings.
   private static func registerNumber(_ index: Int) -> UInt32 {
     UInt32(index.isMultiple(of: 4) ? 1 + index / 4 : 8 + index)
   }
@@ -144,7 +145,8 @@ struct NFTExpression {
     static let randomPort: UInt32 = 0x10
   }
 
-  /// A map's value is in the registers after the key. Each element gets its own copy of `match`.
+  /// Returns the instruction that updates or deletes a set element. For a map, the value is in the
+  /// registers after the key. Each element gets its own copy of `match`.
   static func modifySet(
     _ set: NFTSet, _ operation: SetOperation, seconds: UInt32, _ family: IPFamily,
     evaluating match: Self? = nil
@@ -173,7 +175,7 @@ struct NFTExpression {
       ])
   }
 
-  /// The port is in the register after the address.
+  /// Returns the DNAT instruction. It reads the port from the register after the address.
   static func destinationNAT(_ family: IPFamily) -> Self {
     let (destination, port) = (UInt32(1), registerNumber(family.addressBytes / 4))
     return Self(

@@ -1,6 +1,7 @@
 import Base
 
-/// The declaration of a set in which rules look packets up. With a `value` it is a map.
+/// The declaration of an nftables set, in which rules look up packet fields. A set with a `value`
+/// is a map.
 public struct NFTSet: Hashable, Sendable {
   public let name: String
   public let key: [NFTField]

@@ -49,12 +49,14 @@ public enum NFTStatement: Equatable, Sendable {
   case exceeds([NFTField], perSecond: UInt32, burst: UInt32, in: NFTSet)
   /// `delete @set { KEY : VALUE }`
   case deleteElement([NFTField], in: NFTSet)
-  /// `ip daddr set KEY map @map`, which changes this packet alone. It matches if the key is there.
+  /// `ip daddr set KEY map @map`, which changes only this packet. It matches if the map contains
+  /// the key.
   case rewriteDestination([NFTField], by: NFTSet)
   /// `ip daddr set ct original ip daddr`
   case restoreDestination
 
-  /// `dnat ip to KEY map @map`, to an address and a port. It matches if the key is there.
+  /// `dnat ip to KEY map @map`, which translates to an address and a port. It matches if the map
+  /// contains the key.
   case translateDestination([NFTField], by: NFTSet)
   /// `dnat to ip daddr`, after which no other rule can translate the destination.
   case keepDestination

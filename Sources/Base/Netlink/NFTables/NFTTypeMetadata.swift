@@ -25,8 +25,8 @@ enum NFTTypeMetadata {
     fields.reduce(0) { $0 << 6 | dataType(of: $1, family).rawValue }
   }
 
-  /// A plain integer has no type that `nft` can spell, so a set that holds one is declared by
-  /// expressions, with `typeof`.
+  /// Returns the user data of a set. `nft` has no type name for a plain integer, so a set that
+  /// contains one is declared with `typeof` expressions.
   static func userData(of set: NFTSet, _ family: IPFamily) -> Bytes {
     let (valueOrder, keyExpression, valueExpression): (UInt8, UInt8, UInt8) = (1, 3, 4)
     let bigEndian: UInt32 = 2

@@ -1,6 +1,7 @@
 public import Base
 
-/// A network device, and the requests about devices and their addresses; rtnetlink(7).
+/// A network device, with the netlink requests that manage devices and their addresses; see
+/// rtnetlink(7).
 public struct NetworkLink: Equatable, Sendable {
   public let index: UInt32
   public let mtu: UInt32
@@ -36,7 +37,8 @@ public struct NetworkLink: Equatable, Sendable {
   public static let loopbackIndex: UInt32 = 1
   private static let headerBytes = 16
   private static let upFlag: UInt32 = 1
-  /// Without `IFA_F_NODAD` a new IPv6 address is unusable for a second.
+  /// `IFA_F_NODAD`, which skips duplicate address detection. Without it, a new IPv6 address is
+  /// unusable for a second.
   private static let noDuplicateCheckFlag: UInt8 = 2
 
   /// Decodes the reply to `find`.
@@ -76,8 +78,8 @@ public struct NetworkLink: Equatable, Sendable {
       settings: [.init(AttributeType.vethPeer, bytes: peerLink)])
   }
 
-  /// Returns a request that creates a bridge, which is down. Without an explicit hardware address,
-  /// the address would change with its ports.
+  /// Returns a request that creates a bridge in the down state. The hardware address is explicit,
+  /// because it would otherwise change as ports are added and removed.
   public static func addBridgeRequest(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32
   ) -> NetlinkMessage {
@@ -128,8 +130,8 @@ public struct NetworkLink: Equatable, Sendable {
       [.init(LinkAddress.localField, address: address)])
   }
 
-  /// Returns a request that fails with `Errno.addressUnavailable` if the device does not have the
-  /// address.
+  /// Returns a request that removes an address from a device. It fails with
+  /// `Errno.addressUnavailable` if the device does not have the address.
   public static func removeAddressRequest(_ entry: LinkAddress) -> NetlinkMessage {
     NetlinkMessage(
       type: MessageType.deleteAddress,

@@ -1,6 +1,6 @@
 public import Base
 
-/// A route, and the requests about routes; rtnetlink(7).
+/// A route, with the netlink requests that manage routes; see rtnetlink(7).
 public struct NetworkRoute: Hashable, Sendable {
   public var destination: IPAddress
   public var prefixLength: UInt8

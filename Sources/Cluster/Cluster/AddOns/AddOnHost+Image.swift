@@ -8,7 +8,8 @@ import NodeAgent
 import NodeAgentCore
 
 extension AddOnHostFiles {
-  /// No registry can have this host name (RFC 2606), so no pull ever replaces the image.
+  /// The repository of the add-on's image. No registry can have this host name (RFC 2606), so a
+  /// pull never replaces the image.
   private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
   private var images: ImageDirectory { ImageDirectory(directory.images) }
 

@@ -28,7 +28,7 @@ public struct AddOnHostFiles {
   var kubeconfig: String { path + "/kubeconfig" }
   var certificateDirectory: String { "\(directory.pki)/addons/\(addOn.name)" }
   var processName: String { "addon-" + addOn.name }
-  /// This file exists while the host runs the add-on only in place of another host.
+  /// The path of a file that exists while this host runs the add-on as a standby for another host.
   var standbyMarker: String { path + "/standby" }
   private var installationFile: String { path + "/addon.json" }
 

@@ -24,7 +24,7 @@ struct AddOnObjectClient {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
-  /// If two hosts create the record concurrently, one of them fails here.
+  /// Saves the record. With `isNew`, it fails if another host has created the record concurrently.
   func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
     guard isNew else { return try await apply(record.configMap, at: recordAddress) }
     try await api.create(record.configMap, in: recordAddress.collectionPath)
@@ -58,7 +58,7 @@ struct AddOnObjectClient {
       do {
         cache.apply(.listed(try await api.list(collection.path)), to: collection)
       } catch {
-        // An earlier run may have removed the definition of the kind.
+        // An earlier run may have removed the object's CustomResourceDefinition.
         guard error.status == 404 else { throw error }
       }
     }

@@ -21,7 +21,8 @@ extension AddOnSession {
     var installation = try host.readInstallation() ?? host.newInstallation()
     installation.choices = try addOn.userSettings(after: assignments, earlier: record.choices)
     var context = host.makeContext(installation)
-    // The first plan omits the image, so that a rejection leaves nothing to clean up.
+    // Compute the changes before building the image, so that a rejection leaves nothing to clean
+    // up.
     var changes = try await changes(to: addOn.bundle(context), from: record)
     record.recordStart(changes, on: hostName)
     try await objects.save(record, isNew: existingRecord == nil)
@@ -48,7 +49,8 @@ extension AddOnSession {
     if !bundle.hints.isEmpty { steps.printHeading(bundle.hints.joined(separator: "\n")) }
   }
 
-  /// An older supervisor would not renew the add-on's certificates.
+  /// Throws if the supervisor runs a different program, because an older one would not renew the
+  /// add-on's certificates.
   private func requireCurrentSupervisor() throws {
     let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
     guard try supervisor?.isRunningExecutable(try Machine.executablePath()) == true else {
@@ -73,7 +75,7 @@ extension AddOnSession {
     }
     for (address, object) in changes.applied {
       try await objects.apply(object, at: address)
-      // The next objects may be of a kind that this one defines.
+      // Later objects may depend on this one, for example if it defines their kind.
       if address.holdsObjects { try await awaitHealth(of: address) }
     }
     let retained = try await objects.deleteObjects(changes.pruned, purges: false)

@@ -63,7 +63,8 @@ extension Command {
   }
 }
 
-/// Returns an absolute path. A directory, or the working directory, gets a name with the time.
+/// Returns the absolute path of the backup file. If the operand is a directory or is omitted, a
+/// timestamped file name is appended.
 private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String {
   guard operand != "-" else { throw InvalidFlagError("a backup cannot be written to standard output") }
   let path = operand ?? "."

@@ -103,7 +103,8 @@ final class PassphraseCipher: BackupCipher {
 }
 
 extension ClusterDirectory {
-  /// Returns the store's key file, each key of which decrypts the backups that it has encrypted.
+  /// Returns the store's encryption key file. Each of its keys can decrypt the backups that were
+  /// encrypted with that key.
   func storeKeyFilePassphrase() throws -> BackupPassphrase? {
     let path = privateKeyFile("store-encryption")
     return Files.exists(path) ? BackupPassphrase(contents: try Files.read(path)) : nil

@@ -27,7 +27,7 @@ final class BackupSource {
       try S3Backup(argument, values: values)?.download(steps: steps)
       ?? BackupSource(path: argument, name: argument)
     source.passphrase = passphrase
-    // The verification reports a file that cannot be read.
+    // Ignore a read error here, because the verification reports it later.
     if passphrase == nil, let start = try? source.file.read(64, at: 0),
       BackupFormat.isEncrypted(start: start)
     {

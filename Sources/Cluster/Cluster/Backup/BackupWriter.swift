@@ -52,7 +52,8 @@ final class BackupWriter {
   }
 
   deinit {
-    // The file no longer exists after `finish`. Otherwise, an earlier error is being reported.
+    // Ignore errors: either `finish` has already removed the file, or an earlier error is being
+    // reported.
     try? Files.remove(partialPath)
   }
 

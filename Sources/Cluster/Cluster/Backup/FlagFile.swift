@@ -5,7 +5,8 @@ struct FlagReferencedFile {
   let flag: String
   let path: String
 
-  /// Earlier releases, which a rollback may need, accept unknown entries only in `pki`.
+  /// The path prefix of these files in a backup. Earlier releases, which may restore the backup
+  /// after a rollback, accept unknown entries only in `pki`.
   static let entryPrefix = "pki/flag."
   private static let flags = [
     "audit-policy-file", "oidc-ca-file", "oidc-jwks-file", "resolv-conf",

@@ -52,7 +52,8 @@ final class TemporaryStoreMembers {
   }
 
   func stopAndRemoveFiles() {
-    // If this fails, the processes die with this one, and the next backup removes the files.
+    // If this fails, the members are terminated when this process exits, and the next backup
+    // removes the files.
     for process in processes where (try? process.signal(.kill)) != nil { _ = try? process.wait() }
     try? Files.removeTree(path)
   }

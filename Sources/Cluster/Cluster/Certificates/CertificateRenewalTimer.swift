@@ -9,7 +9,7 @@ final class CertificateRenewalTimer {
   private let loop: EventLoop
   private let logger: Logger
   private var timer: LoopTimer?
-  /// The wall clock range in which the files need no check.
+  /// The wall clock period during which the certificate files do not need to be checked.
   private var idlePeriod: Range<WallTime>?
 
   /// The interval between checks of the wall clock. Timers ignore system suspension and clock

@@ -23,7 +23,8 @@ struct CertificateSync {
   /// The hosts that a rotation waits for, unless `isForced` is set.
   var hosts = RotationPlan.ReportingHosts()
   var isForced = false
-  /// Whether CAs that are not valid now are replaced. No other rotation step is taken then.
+  /// Whether to replace CAs that are expired or not yet valid. If set, no other rotation step is
+  /// performed.
   var replacesInvalid = false
 
   /// The certificates to update. In a multi-host cluster, CAs are updated in the store and leaf
@@ -153,8 +154,8 @@ struct CertificateSync {
     try Files.replace(directory.kubeconfig, with: desired)
   }
 
-  /// A controller manager reads the CAs that it publishes and signs with only at startup, so it is
-  /// stopped when they change. The supervisor restarts it.
+  /// Stops the controller managers that started before the CAs changed, so that the supervisor
+  /// restarts them. A controller manager reads the CAs only at startup.
   private func restartOutdatedControllerManagers() throws {
     let processes = try ClusterProcesses(directory: directory)
     guard try processes.isSupervised() else { return }

@@ -31,15 +31,17 @@ struct HostCertificateSync {
       return try sync.run()
     }
     var outcome = Outcome()
-    // A control plane host of an older release omits the address from a node's serving certificate,
-    // and the host's uid from client certificates.
+    // Missing names alone do not make a renewal mandatory. A control plane host of an older release
+    // omits the address from a node's serving certificate, and the host's uid from client
+    // certificates.
     let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
     if try isDue || nextRenewal() == nil {
       do {
         outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop).renewCertificates(
           plan)
       } catch {
-        // Otherwise the certificates still work, and the next check requests the names again.
+        // If only names were missing, the certificates still work, and the next check retries the
+        // request.
         if isDue { throw error }
       }
     }
@@ -96,7 +98,8 @@ struct HostCertificateSync {
       return try CertificateSync(plan: plan, directory: directory, rotated: domains).run()
     }
     try plan.requireControlPlane()
-    // A host with a wrong clock cannot connect to another host's member, and so changes no CA.
+    // Prefer the members on other hosts. If this host's clock is wrong, that connection fails,
+    // which prevents the host from changing the CAs.
     let otherEndpoints = plan.otherEndpoints
     let store = HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop)

@@ -10,7 +10,8 @@ struct HostDenyLists {
   let plan: ClusterPlan
   let directory: ClusterDirectory
 
-  /// Also writes empty lists, because a server rechecks a connection only if its list exists.
+  /// Writes the deny lists, even if they are empty, because a server rechecks open connections only
+  /// if its deny list file exists.
   func write() throws {
     try directory.withFilesLocked {
       let history = try HostHistory(in: directory)
@@ -34,7 +35,8 @@ struct HostDenyLists {
   private func revokedLeafSpecs(_ revocation: HostRevocation) -> [LeafCertificateSpec] {
     let hostLeaves = leafSpecs(ofHost: revocation.name, roles: revocation.roles)
     if revocation.includesSharedNames { return hostLeaves }
-    // A CN is shared if a host with another name has it too.
+    // Find the CNs that all hosts share by generating the certificate specifications for a
+    // placeholder host name.
     let shared = Set(leafSpecs(ofHost: "_", roles: revocation.roles).map(\.user))
     return hostLeaves.filter { !shared.contains($0.user) }
   }

@@ -80,7 +80,7 @@ private struct ReconcilerCertificate {
 
   func issue(loop: EventLoop) async throws {
     let domain = plan.effectiveDomain(for: .storeClients)
-    // The lock also keeps two runs of this command from losing each other's role.
+    // The lock also prevents concurrent runs of this command from overwriting each other's role.
     let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
     guard Files.exists(cluster.privateKeyFile(domain.caName)),
@@ -133,7 +133,8 @@ private struct ReconcilerCertificate {
     for other in roles {
       guard let name = other["name"]?.string, name.hasPrefix(bytes: "reconciler:") else { continue }
       let written = (other["permissions"]?.array ?? []).filter { $0["access"] != "read" }
-      // Copies of one reconciler may have a certificate each, so equal prefixes are allowed.
+      // Equal prefixes are allowed, because each replica of a reconciler may have its own
+      // certificate.
       for prefix in written.compactMap({ $0["key"]?.string }).map({ Bytes($0) })
       where prefix != keys.actual
         && (prefix.hasPrefix(keys.actual) || keys.actual.hasPrefix(prefix))

@@ -48,7 +48,8 @@ struct LeafCertificateSpec {
   static func all(of plan: ClusterPlan, in directory: ClusterDirectory, withAddOns: Bool = true)
     -> [LeafCertificateSpec]
   {
-    // The members need their certificates even if that file is damaged, which `status` reports.
+    // Ignore a corrupt sidecar plan, because the members still need their certificates. `keelson
+    // status` reports the corruption.
     if let sidecars = try? SidecarPlan(store: plan, directory: directory).readPlan() {
       return all(of: sidecars, in: directory, withAddOns: false)
     }
@@ -109,8 +110,8 @@ struct LeafCertificateSpec {
   /// Returns the store certificate of a component that the user starts without flags, or nil if
   /// this host has none for the role.
   static func sidecarSpec(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> LeafCertificateSpec? {
-    // It is the certificate of the first copy of `keelson up`, so a running sidecar's certificate
-    // is still renewed after the store has become a cluster.
+    // Use the certificate of the first replica that `keelson up` would start, so that a running
+    // sidecar's certificate is still renewed after the store is expanded to a full cluster.
     let name = ClusterComponent(role: role, number: 1, metricsPort: 0).name
     let isIssued = plan.isStoreOnly || plan.components.contains { $0.name == name }
     return isIssued ? storeClientSpec(name, role: role) : nil
@@ -196,8 +197,8 @@ struct LeafCertificateSpec {
     ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.NamespaceSite?
   ) -> [LeafCertificateSpec] {
     let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
-    // Pods trust the agents' CA, and a joining host chooses its own address. It must not get a
-    // certificate for an address of the API servers.
+    // A node must not get a certificate for an address of the API servers. Pods trust the agents'
+    // CA, and a joining host chooses its own address.
     let isReserved =
       plan.serviceRanges.contains { $0.contains(address) }
       || !plan.roles.contains(.controlPlane)

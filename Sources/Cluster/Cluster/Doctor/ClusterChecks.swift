@@ -47,7 +47,8 @@ struct ClusterChecks {
     let hosts = try plan.otherHosts(in: directory)
     guard !hosts.isEmpty else { return [] }
     let findings = hosts.compactMap { host -> CheckResult? in
-      // One finding for each host keeps the check short if the host is down.
+      // Report only the first unreachable port of each host, so that the check stays fast if the
+      // host is down.
       for port in ports(on: host) {
         do throws(Errno) {
           try TestPod.connectFromHost(to: IPEndpoint(host.address, port: port))

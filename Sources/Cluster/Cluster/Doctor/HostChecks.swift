@@ -64,7 +64,7 @@ struct HostChecks {
     let (free, total) = (UInt64(disk.availableBytes), UInt64(disk.totalBytes))
     let text = "\(formatMebibytes(free)) of \(formatMebibytes(total)) free in \(path)"
     let fix = "free up disk space; pods are evicted when the disk is almost full"
-    // The cluster checks report the disk of an existing cluster.
+    // For an existing cluster, the cluster checks report a disk that is almost full.
     if plan != nil { return disk.isAlmostFull ? [] : [.passed(text)] }
     if free < ClusterStart.freeBytesMin { return [.failed(text, fix: fix)] }
     return [disk.isAlmostFull ? .warning(text, fix: fix) : .passed(text)]

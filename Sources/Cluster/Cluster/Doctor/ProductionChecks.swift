@@ -129,7 +129,8 @@ struct ProductionChecks {
     ]
   }
 
-  /// The add-on runs on one host. `WorkloadChecks` finds out whether any host has it.
+  /// Checks that the monitor requires authentication, if the add-on runs on this host.
+  /// `WorkloadChecks` checks whether it is enabled on any host.
   private func checkMonitoring() throws -> [CheckResult] {
     let host = AddOnHostFiles(addOn: try .named("monitoring"), plan: plan, directory: store.directory)
     guard let installation = try host.readInstallation() else { return [] }
@@ -141,7 +142,8 @@ struct ProductionChecks {
     ]
   }
 
-  /// `keelson up` replaces all saved flags of a component, so its command repeats the others.
+  /// Returns the command that sets the flags. `keelson up` replaces all saved flags of a component,
+  /// so that command also includes the other saved flags.
   private func upCommand(setting flags: [String], with option: String, saved: [String]) -> String {
     let names = flags.map { $0.prefix { $0 != "=" } }
     let otherFlags = saved.map { String($0.dropFirst(2)) }.filter { flag in

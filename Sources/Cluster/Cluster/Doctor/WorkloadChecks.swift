@@ -73,7 +73,8 @@ struct WorkloadChecks {
       + unrestricted.map {
         let text = "the namespace \($0.meta.name) allows privileged pods"
         let fix = "run 'kubectl label --overwrite namespace \($0.meta.name) \(label)=baseline'"
-        // An administrator has exempted a namespace that has the label.
+        // A namespace with the label was deliberately exempted by an administrator, so it causes
+        // only a warning.
         return $0.meta.labels[label] == nil ? .failed(text, fix: fix) : .warning(text, fix: fix)
       }
   }
@@ -97,7 +98,8 @@ struct WorkloadChecks {
         fix: "run 'kubectl -n NAMESPACE create pdb NAME --selector LABELS --max-unavailable 1'")
   }
 
-  /// A cluster may have its own Prometheus instead of the add-on.
+  /// Checks that alerts are routed. A disabled add-on is only a warning, because the cluster may
+  /// have its own Prometheus.
   private func checkMonitoring(_ view: ClusterView, receivers: Int) -> CheckResult {
     guard view.objects(.namespace).contains(where: { $0.meta.labels[AddOn.label] == "monitoring" })
     else {

@@ -45,7 +45,8 @@ extension ClusterTraffic {
     }
   }
 
-  /// All hosts get the same lists, because the rules also accept outgoing connections.
+  /// Adds the other hosts as peers. The port lists are the same on all hosts, because the rules
+  /// also accept outgoing connections.
   private mutating func addPeers(_ hosts: [Host], of plan: ClusterPlan, addOnPorts: [UInt16]) {
     guard let localHost = plan.membership?.host else { return }
     func addressRanges(_ hosts: [Host]) -> [IPRange] { hosts.map { IPRange(only: .v4($0.address)) } }

@@ -66,12 +66,13 @@ final class FirewallMonitor {
       let rules = try firewall.desiredRules()
       for (table, version) in tables where verified[table] != State(version: version, rules: rules)
       {
-        // After an error, this delays the next attempt until the next full check.
+        // Record the state first, so that a failed update is not retried until the next full check.
         verified[table] = State(version: version, rules: rules)
         loggingErrors(of: table) {
           let update = try firewall.synchronize(table)
           guard update.script != nil else { return }
-          // A reload could bring back the version that lacked the rules.
+          // Forget the recorded version, because a firewall reload could restore that version,
+          // which lacks the rules.
           verified[table] = nil
           logger.info(
             "updated the cluster's rules in the host firewall",

@@ -32,7 +32,8 @@ struct FirewalldClient {
     return FirewalldPolicy.allCases.filter { names.contains($0.rawValue[...]) }
   }
 
-  /// A new policy requires a reload, which must not close a port that was opened only at runtime.
+  /// Creates the policies and the zone, which requires a reload of firewalld. Throws if the reload
+  /// would discard runtime settings, such as an open port.
   private func createPolicies() throws {
     let files =
       FirewalldPolicy.allCases.map { ("policies", $0.rawValue, $0.fileText) }

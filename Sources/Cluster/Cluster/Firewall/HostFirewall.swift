@@ -8,8 +8,8 @@ struct HostFirewall {
   let plan: ClusterPlan
   let directory: ClusterDirectory
 
-  /// This file exists while the cluster may have rules. Without it, Keelson's chains belong to
-  /// another cluster on this host.
+  /// The path of a file that exists while this cluster may have firewall rules. If it does not
+  /// exist, any Keelson chains belong to another cluster on this host.
   private var marker: String { directory.run + "/firewall-rules" }
 
   /// Whether the cluster has traffic that a firewall can block, and may add rules for it.

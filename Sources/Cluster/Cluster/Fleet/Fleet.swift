@@ -171,7 +171,8 @@ struct FleetReconciler {
         throw CommandError(
           "cannot join this host to the cluster: no healthy control plane host is available")
       }
-      // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
+      // Create a token that can replace the host, which may have lost its disk. Use the environment
+      // variable, because older releases lack --replace and ignore the variable.
       let line = try bootstrapHost.runShellCommand(
         "KEELSON_REPLACE=\(target.name) keelson token create --ttl 2m --roles \(target.roles)")
       try host.join(bootstrapHost.entry.host.address, tokenIn: line)

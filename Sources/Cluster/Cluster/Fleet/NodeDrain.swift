@@ -44,7 +44,8 @@ struct NodeDrain {
   let api: APIClient
   let loop: EventLoop
 
-  /// Distinguishes this cordon from an administrator's, also after an interruption.
+  /// The annotation that distinguishes a cordon for a reboot from an administrator's cordon, even
+  /// after an interruption.
   private static let annotation = "keelson.dev/cordoned-for-reboot"
 
   private var path: String { "/api/v1/nodes/" + PercentEncoding.encoded(node) }

@@ -76,7 +76,7 @@ extension HostRecords.Write {
     case .putTombstone(let uid, let revocation):
       [.put(ClusterRecords.removedPrefix + uid, revocation?.json)]
     case .deleteNode(let name):
-      // While the heartbeat exists, the Node would be registered again.
+      // Delete the heartbeat too, because the Node would otherwise be registered again.
       [
         .delete(NodeStoreKeys(node: name).heartbeat),
         .delete(StoreKey.object(ObjectKey(.node, name: name)).bytes),

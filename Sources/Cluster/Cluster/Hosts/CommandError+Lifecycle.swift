@@ -1,7 +1,7 @@
 import ClusterCore
 import CommandKit
 
-/// Returns the decision of a lifecycle plan, and converts its errors to `CommandError`.
+/// Runs `decide`, and converts the errors of lifecycle plans to `CommandError`.
 func withCommandErrors<Decision>(_ decide: () throws -> Decision) throws -> Decision {
   do {
     return try decide()

@@ -6,7 +6,8 @@ import EventLoop
 import JSON
 import Linux
 
-/// Keeps this host's record in the store, which loses it when it is restored from an older backup.
+/// Ensures that the store has this host's record, which is lost if the store is restored from an
+/// older backup.
 struct HostRegistration {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -82,8 +83,8 @@ struct HostRegistration {
 }
 
 extension HostStore {
-  /// Writes the record of a host that the store has lost. Throws `HostList.Rejection` if the host
-  /// was removed or conflicts with another.
+  /// Writes the record of a host that is missing from the store. Throws `HostList.Rejection` if the
+  /// host was removed or conflicts with another host.
   func registerAgain(_ host: Host, historyIn directory: ClusterDirectory) async throws {
     _ = try await updateHost { records in
       try HostHistory(in: directory, adding: records).hostRecord(

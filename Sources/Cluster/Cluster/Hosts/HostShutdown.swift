@@ -4,16 +4,17 @@ import CommandKit
 import EventLoop
 import Linux
 
-/// Stops a host that is no longer part of its cluster. It must not keep running, because its pod
-/// addresses go to the next host that joins, and it no longer learns who has the API virtual IP.
+/// Stops a host that is no longer part of its cluster. The host must not keep running, because its
+/// pod addresses are reassigned to the next host that joins, and it no longer receives claims for
+/// the API virtual IP.
 struct HostShutdown {
   let directory: ClusterDirectory
   let logger: Logger
 
   func start(because reason: String) throws {
     logger.error("stopping all cluster processes on this host", ["reason": reason])
-    // Other hosts may already be replacing the pods, so these must stop quickly.
-    // This path names the running program, even after its file was replaced.
+    // Stop the pods without a grace period, because other hosts may already be replacing them.
+    // `/proc/self/exe` refers to the running program even after its file is replaced.
     var down = ProcessSpecification(
       "/proc/self/exe", ["down", "--dir", directory.path, "--grace-period=0s"])
     down.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]

@@ -101,8 +101,8 @@ struct HostStore {
     do throws(StoreError) {
       try await commit(writes)
     } catch {
-      // A store that is over its quota accepts only deletions. The control plane hosts see them and
-      // write the tombstone later.
+      // A store that is over its quota accepts only deletions, so omit the tombstone. The control
+      // plane hosts observe the deletions and write the tombstone later.
       guard error == .status(.noSpace) else { throw error }
       try await commit(writes.dropLast())
     }

@@ -23,7 +23,8 @@ struct PodRoutes {
     (self.plan, hostNetwork) = (plan, membership.hostNetwork)
   }
 
-  /// Pods of a node in another subnet are masqueraded, so they need no route.
+  /// Updates the routes. Nodes in other subnets need no route, because the traffic of their pods is
+  /// masqueraded.
   func synchronize(in directory: ClusterDirectory) throws {
     var gateways: [IPRange: IPAddress] = [:]
     for host in try plan.otherHosts(in: directory)

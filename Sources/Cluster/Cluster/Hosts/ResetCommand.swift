@@ -103,7 +103,8 @@ private struct HostReset {
     let store = try makeHostStore()
     return try await store.closingAfter {
       let records = try await store.records()
-      // After a restore, the control plane hosts reserve this host's name until it leaves.
+      // If a restore has removed this host's record, register it again first. The control plane
+      // hosts reserve its name until it leaves the cluster.
       guard let step = try registration.makeRegistrationPlan(records).registration else {
         return records.hostList
       }

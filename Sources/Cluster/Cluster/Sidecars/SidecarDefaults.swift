@@ -7,11 +7,13 @@ import StoreCommands
 
 /// The default flags of a component that the user starts beside a `keelson store up`.
 public enum SidecarDefaults {
-  /// These flags show that the user configures the component, or that it needs no store.
+  /// The flags that disable the defaults, because they show that the user configures the component
+  /// manually or that it needs no store.
   private static let manualFlags = [
     "endpoints", "cacert", "cert", "key", "dir", "hollow", "table", "cleanup",
   ]
-  /// Several replicas may run, and each finds a free port. No supervisor restarts them.
+  /// The flags that are omitted from the defaults of a controller manager or scheduler. Several
+  /// replicas may run, each on a free port, and no supervisor restarts them.
   private static let supervisedFlags = ["metrics-address", "lease-file", "cold-standby"]
 
   /// Returns the command's arguments, preceded by the defaults that they do not override.

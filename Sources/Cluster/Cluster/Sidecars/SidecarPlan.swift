@@ -4,11 +4,12 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The cluster that is formed by the sidecars of a `keelson store up`.
+/// The plan of the cluster that consists of a `keelson store up` and its sidecars, which are
+/// components that the user starts separately.
 ///
-/// The first sidecar records it as a separate `ClusterPlan`. All sidecars therefore get the
-/// addresses and certificates that `keelson up` would give them, and `keelson store down` can find
-/// the resources that they created.
+/// The first sidecar saves it as a separate `ClusterPlan`. All sidecars therefore get the addresses
+/// and certificates that `keelson up` would give them, and `keelson store down` can find the
+/// resources that they created.
 struct SidecarPlan {
   /// The plan of `cluster.json`, which has only the members.
   let store: ClusterPlan
@@ -46,7 +47,8 @@ struct SidecarPlan {
       try removeUnusedNode(from: &plan, for: node)
       plan.nodes.append(node)
     }
-    // A sidecar stays in the network namespace in which it was started.
+    // All nodes share the host's network namespace, because a sidecar stays in the namespace in
+    // which it was started.
     plan.network.hostNodeCount = max(1, plan.nodes.count)
     func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
     if needsNetwork {
@@ -97,8 +99,8 @@ struct SidecarPlan {
 
   /// Stops the node's sidecars, the API server and the pods, and removes the network.
   ///
-  /// A controller manager or scheduler keeps running. It stays recorded for the store's next start,
-  /// unless the store `becomesCluster` and gets its own.
+  /// A controller manager or scheduler keeps running. Its PID file is kept for the store's next
+  /// start, unless `becomesCluster` is set, because a full cluster starts its own.
   func tearDown(becomesCluster: Bool = false, steps: StepPrinter) throws {
     let processes = try ClusterProcesses(directory: directory)
     for name in ClusterComponent.Role.allCases.map(\.rawValue)

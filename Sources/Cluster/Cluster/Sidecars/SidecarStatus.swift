@@ -13,13 +13,14 @@ struct SidecarStatus {
   let directory: ClusterDirectory
 
   private static let reconcilers: Bytes = "/reconcilers/"
-  /// Each request skips the markers of one reconciler.
+  /// The maximum number of range requests for listing the elections. Each request can skip the
+  /// `keys/` entries of one reconciler.
   private static let requestsMax = 200
 
   /// A sidecar that was started on this host.
   typealias Entry = (sidecar: HealthSnapshot.Sidecar, process: ProcessStatus?)
 
-  /// The age after which an agent must have sent its first heartbeat.
+  /// The time after its start within which an agent must send its first heartbeat.
   private static let heartbeatSecondsMax: Int64 = 15
 
   /// Returns the sidecars that were started on this host, except those that take part in a leader
@@ -112,7 +113,8 @@ struct SidecarStatus {
     return rows
   }
 
-  /// Returns the state prefix of the reconciler, or of its host, that has `key` in this directory.
+  /// Returns the key prefix of the reconciler, or of the reconciler's host, that owns `key`.
+  /// Returns nil unless `key` is in the subdirectory `name` of that prefix.
   private static func ownerPrefix(of key: Bytes, under name: Bytes) -> Bytes? {
     let parts = key.array.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
       .map { Bytes(Array($0)) }

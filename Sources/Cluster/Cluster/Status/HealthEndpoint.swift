@@ -16,12 +16,13 @@ struct HealthEndpoint: Sendable {
   let loop: EventLoop
 
   static let path = Bytes("/v1/health")
-  /// A report can wait for a planned restart, and then for the timeout of a hung process. The other
-  /// host may be overloaded. The connection to a host that is down fails much earlier.
+  /// The request timeout. The other host may be overloaded, and may wait for a planned restart and
+  /// then for a hung process before it responds. A connection to a host that is down fails much
+  /// earlier.
   private static var timeout: Duration { .seconds(8) + ClusterStatus.timeout }
 
-  /// Returns the serving certificate of a host. Hosts outside the control plane reuse another
-  /// certificate, because joining hosts send their token to any holder of `bootstrapServerFile`.
+  /// Returns the serving certificate of a host. Only control plane hosts use `bootstrapServerFile`,
+  /// because joining hosts send their token to any server that presents it.
   static func certificate(of host: Host) -> (name: String, domain: TrustDomain) {
     if host.roles.contains(.controlPlane) {
       return (LeafCertificateSpec.bootstrapServerFile, .storeNodes)
@@ -32,7 +33,8 @@ struct HealthEndpoint: Sendable {
 
   // MARK: - The server
 
-  /// Opens the port on a host without the control plane role. Such a host also works without it.
+  /// Starts listening on a host without the control plane role. A failure is not fatal, because
+  /// such a host works without the endpoint.
   func listen(_ plan: ClusterPlan, logger: Logger) -> BootstrapListener? {
     do {
       let server = BootstrapServer(

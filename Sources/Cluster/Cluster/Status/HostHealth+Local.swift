@@ -26,7 +26,7 @@ extension HostHealth {
       try await ClusterStatus.read(plan, directory: directory, loop: loop)
     }
     let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
-    // The lock file cannot be created on a full disk.
+    // Take the lock only if its file exists, because the file cannot be created on a full disk.
     let status =
       plan.membership == nil || !Files.exists(directory.replacementLock)
       ? try await read()
@@ -72,7 +72,7 @@ extension HostHealth {
     for path in [directory.path] + paths.filter(Files.exists)
     where devices.insert(UInt64(try Files.status(path).device)).inserted {
       var disk = try Disk(measuring: path)
-      // Each of these directories has such a file.
+      // Each of these directories contains `cluster.json` or `lock`.
       disk.failure =
         ["cluster.json", "lock"].compactMap {
           Files.writeFailure(ofExisting: "\(path)/\($0)")?.description.lowercased()
@@ -152,7 +152,8 @@ extension HostHealth {
     let files = PKIDirectory(cluster: directory)
     let caCertificates = plan.domains.map { domain in
       let lifetimes = ((try? files.readCertificates(domain.caName)) ?? []).map(\.lifetime)
-      // The first CA signs. It may come close to its expiry if its successor already exists.
+      // The first CA is the signer. Unless it is invalid, report the valid CA that expires last,
+      // because the signer may be close to expiry while its successor already exists.
       let now = Machine.wallTime()
       let signer = lifetimes.first.flatMap { $0.isValid(at: now) ? nil : $0 }
       let latest = lifetimes.filter { $0.isValid(at: now) }.max { $0.end < $1.end }

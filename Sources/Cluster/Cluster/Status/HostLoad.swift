@@ -5,7 +5,8 @@ import Linux
 enum HostLoad {
   /// The timeout multiplier: 1 for up to two runnable threads per CPU, and at most 4.
   static var slowdown: Int {
-    // The format is "0.52 0.58 0.59 2/467 1234". The average alone would lag behind.
+    // The format is "0.52 0.58 0.59 2/467 1234". Also use the current number of runnable threads,
+    // because the load average reacts slowly.
     let fields = ((try? Files.read("/proc/loadavg").text) ?? "").split(byte: " ")
     let runnable = [fields.first, fields.dropFirst(3).first].compactMap {
       $0.flatMap { Int($0.prefix(while: \.isNumber)) }

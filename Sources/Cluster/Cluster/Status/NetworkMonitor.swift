@@ -19,7 +19,7 @@ final class NetworkMonitor {
   private var isOutdated = true
   private var lastError: String?
 
-  /// One network namespace.
+  /// The test state of one network namespace.
   private final class NetworkNamespaceState {
     var round: NetworkTestRound
     var checks: NetworkChecks
@@ -47,7 +47,7 @@ final class NetworkMonitor {
     scheduleRound(after: .seconds(10))
   }
 
-  /// Reads the plan and the hosts again before the next round.
+  /// Causes the plan and the hosts to be read again before the next round.
   func invalidate() { isOutdated = true }
 
   private func scheduleRound(after delay: Duration) {
@@ -76,7 +76,7 @@ final class NetworkMonitor {
     }
   }
 
-  /// Tests one site after the other, and then publishes the problems.
+  /// Tests the network namespaces one at a time, and then publishes the problems.
   private func testSites(_ names: ArraySlice<String>) {
     guard let site = names.first.flatMap({ sites[$0] }), let worker else {
       let problems = sites.sorted { $0.key < $1.key }.flatMap {

@@ -56,7 +56,7 @@ struct NetworkTestRound: Sendable {
     }
   }
 
-  /// The advice for nodes that reach each other while their pods do not.
+  /// Returns the advice for the case in which nodes can reach each other but their pods cannot.
   private static func peerFailureAdvice(for plan: ClusterPlan) -> String {
     let firewalls = "check the hosts' firewalls and routes; see 'keelson help host-networks'"
     guard plan.membership != nil else { return firewalls }

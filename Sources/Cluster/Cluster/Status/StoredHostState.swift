@@ -37,7 +37,8 @@ struct StoredHostState: Sendable {
 }
 
 extension StoreAccess {
-  /// The delay before the other members are tried. The first is the local one, if there is one.
+  /// The delay before the other members are tried. The local member, if there is one, is tried
+  /// first.
   private static let fallbackDelay = Duration.milliseconds(200)
 
   /// Reads the cluster's records from any member, without waiting for the timeout of a failed one.

@@ -7,7 +7,8 @@ import Linux
 struct SupervisorHeartbeat {
   let directory: ClusterDirectory
 
-  /// The supervisor waits for firewall programs and for locks, so a short delay is no fault.
+  /// The heartbeat age at which the supervisor counts as hung. It allows for waits on firewall
+  /// programs and locks.
   private static let timeoutSeconds: Int64 = 80
 
   private var path: String { directory.run + "/supervise.heartbeat" }
@@ -22,7 +23,8 @@ struct SupervisorHeartbeat {
     }
   }
 
-  /// Without the file, only a stopped supervisor counts as hung. Earlier releases write none.
+  /// Removes the file. Without it, as with earlier releases, the supervisor counts as hung only if
+  /// a signal has stopped it.
   func remove() { try? Files.remove(path) }
 
   func isHung(_ supervisor: ProcessStatus) -> Bool {

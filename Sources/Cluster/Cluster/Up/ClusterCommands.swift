@@ -115,8 +115,8 @@ struct ClusterCommandLines {
 
   /// Returns the store client flags of a control plane component.
   private func storeClientFlags(_ name: String) -> [String] {
-    // A static pod cannot hand over its sockets, so its manifest must not change when other hosts
-    // do.
+    // A static pod drops its connections when it restarts, so its manifest must not depend on the
+    // list of other hosts.
     let usesLocalMembersOnly = plan.hasStaticPods && !plan.members.isEmpty
     let endpoints = usesLocalMembersOnly ? plan.members.map(\.clientURL) : plan.endpoints
     return storeAccessFlags(at: endpoints, as: "clients/\(name)", through: .storeClients)
@@ -180,8 +180,8 @@ struct ClusterCommandLines {
     "--heartbeat-interval", "60", "--election-timeout", "600",
   ]
 
-  /// These flags matter only for a member without data. Once other hosts have members, it must
-  /// never bootstrap a new cluster.
+  /// Returns a member's peer flags, which matter only if it has no data. Once other hosts have
+  /// members, this member must never bootstrap a new cluster.
   private func peerFlags(_ member: ClusterPlan.Member) -> [String] {
     let hostAddress = plan.membership?.host.address ?? .loopback
     let others = plan.otherServers(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
@@ -236,8 +236,8 @@ struct ClusterCommandLines {
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
-    // A standby on the leader's host fails with that host, and the supervisor restarts a leader
-    // that exits. A second cache of all objects would add little.
+    // On a single host, the standby keeps no cache, because it would add little: the standby fails
+    // with the leader's host, and the supervisor restarts a leader that exits.
     let flags =
       storeClientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
@@ -302,7 +302,8 @@ struct ClusterCommandLines {
     if plan.membership != nil {
       flags += ["--port", "\(HostMembership.agentPort)"]
     } else if node != (site?.nodes ?? plan.nodes).first {
-      // The first node at an address has the default port, unless another cluster uses it.
+      // Only the first node at an address uses the default port, unless another cluster already
+      // uses that port.
       flags += ["--port", "0"]
     }
     flags += storeClientFlags(ofNode: node, at: site)

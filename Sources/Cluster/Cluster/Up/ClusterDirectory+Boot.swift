@@ -4,17 +4,18 @@ import Linux
 
 /// Ensures that a service manager creates a cluster only on a host that never had one.
 extension ClusterDirectory {
-  /// The marker is next to the directory, so that it survives a reset and the loss of the
-  /// directory's disk.
+  /// The path of the file that records that this host has had a cluster. It is next to the cluster
+  /// directory, so that it survives a reset and the loss of that directory's disk.
   private var usedMarker: String { path + ".used" }
 
   func setUsedMarker(_ isUsed: Bool) {
     let text = "This file keeps the keelson service from creating a new cluster in \(path).\n"
-    // A user without root may not be able to write to the parent directory.
+    // Ignore errors, because a non-root user may not be able to write to the parent directory.
     try? isUsed ? Files.update(usedMarker, to: Bytes(text)) : Files.removeTree(usedMarker)
   }
 
-  /// Throws if the directory has lost its cluster. The service then waits, as a kubelet does.
+  /// Throws if the directory once had a cluster but no longer has one. The service then waits, as a
+  /// kubelet does.
   func requireClusterAtBoot() throws {
     guard !Files.exists(clusterFile) else { return }
     try MountChecks.requireMounted(path, for: "create a cluster in")

@@ -24,7 +24,8 @@ struct ClusterOptions {
   let apiNames: [String]?
   /// The inner nil removes the address.
   let externalAddress: IPv4Address??
-  /// The first given flag that a single host of a multi-host cluster cannot change.
+  /// The first of the given flags that applies to the whole cluster, and so cannot be changed on
+  /// only one host of a multi-host cluster.
   let clusterWideFlag: String?
 
   private static let clusterWideFlags = [

@@ -47,7 +47,8 @@ public struct ClusterPlan: Hashable, Sendable {
     var name: String
     var clientPort: UInt16
     var peerPort: UInt16
-    /// The port for nodes. An older cluster gets it at its next start.
+    /// The port to which nodes connect. Nil for a cluster from an older release, until its next
+    /// start.
     var nodePort: UInt16?
 
     var clientURL: String { "https://127.0.0.1:\(clientPort)" }
@@ -153,8 +154,8 @@ public struct ClusterPlan: Hashable, Sendable {
     var object = JSONObject()
     object["format"] = .string(Self.formats[fitsFirstFormat ? 0 : 1])
     object["members"] = .array(members.map(\.json))
-    // The `up` of an earlier version ignores `storeOnly`. It adds the missing components, and so
-    // writes the file again without that field.
+    // Include the inactive nodes and API servers. An earlier version of `up` ignores `storeOnly`,
+    // adds the missing components, and rewrites the file without that field.
     object["nodes"] = .strings(inactive?.nodes ?? nodes)
     object["components"] = .array(components.map(\.json))
     object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))

@@ -123,7 +123,8 @@ struct ClusterPlanner {
     }
   }
 
-  /// The ports cannot change, because the members' data and the kubeconfigs record them.
+  /// Throws if a planned port is in use. Other ports cannot be chosen, because the members' data
+  /// and the kubeconfigs record them.
   private func checkPorts(of plan: ClusterPlan) throws {
     let processes = try ClusterProcesses(directory: directory)
     guard try !processes.isSupervised() else { return }

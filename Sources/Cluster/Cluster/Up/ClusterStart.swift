@@ -77,7 +77,8 @@ struct ClusterStart {
       try await startSupervisor(plan)
     }
     try lock.unlock()
-    // The host agent needs the lock to apply an overlay that changed while this host was off.
+    // Check the network after releasing the lock. The host agent needs the lock to apply an overlay
+    // that changed while this host was off.
     try await performAll(steps.filter { $0 == .checkPodNetwork })
     return try ClusterPlan.existing(in: directory)
   }
@@ -156,8 +157,9 @@ struct ClusterStart {
 
   // MARK: - Preflight checks
 
-  /// Returns an error if other hosts cannot accept this host's certificates because of its clock.
-  /// The start continues, because the clock may be corrected soon after a boot.
+  /// Returns an error if this host's clock is earlier than the creation of the cluster's CA, so
+  /// that no certificate is valid. The start continues, because the clock may be corrected soon
+  /// after boot.
   private func clockProblem(_ plan: ClusterPlan) -> CommandError? {
     guard plan.membership != nil,
       let pem = try? Files.read(plan.caBundlePath(.storeNodes, in: directory)),
@@ -180,7 +182,8 @@ struct ClusterStart {
     }
   }
 
-  /// Components inherit the supervisor's capabilities, so restarting only them would not help.
+  /// Throws if the running supervisor lacks a capability that containers need. Restarting only the
+  /// components would not help, because they inherit its capabilities.
   private func checkSupervisorCapabilities(_ plan: ClusterPlan) throws {
     guard !options.isStoreOnly, plan.roles.contains(.node),
       options.runtime ?? plan.nodeSettings.runtime == .containers,
@@ -193,7 +196,8 @@ struct ClusterStart {
   }
 
   private func checkAPIAddress(_ plan: ClusterPlan) async throws {
-    // A server can use this host's member only while that is running.
+    // Check only while this host's members are stopped, so that a ready API server cannot be using
+    // them.
     let processes = try ClusterProcesses(directory: directory)
     guard let address = plan.membership?.apiAddress, !isRestoring, try !processes.isSupervised(),
       try plan.members.allSatisfy({ try processes.process($0.name) == nil })
@@ -201,7 +205,8 @@ struct ClusterStart {
     let probe = APIAddressProbe(plan: plan, directory: directory, loop: loop)
     guard await probe.status(of: "/readyz", at: address, timeout: .milliseconds(500)) == .ok
     else { return }
-    // Other store hosts may have joined just before this one stopped.
+    // This is not a conflict if that server's store lists this host's member. Other store hosts may
+    // have joined just before this host stopped.
     let client = BootstrapClient(directory: directory, loop: loop)
     if let server = try? await client.controlPlaneAddress(of: "\(address)"),
       let response = try? await client.callAnyServer(
@@ -249,8 +254,8 @@ struct ClusterStart {
         + directory.path)
   }
 
-  /// Reserves space while there is enough, and releases it on a full disk, where a start could
-  /// otherwise not write its pid files and certificates.
+  /// Reserves some disk space while enough is available, and releases it when the disk is full, so
+  /// that a start can still write its PID files and certificates.
   private func updateDiskReserve(availableBytes: UInt64) {
     let reservedBytes: UInt64 = 4 << 20
     do throws(Errno) {
@@ -403,7 +408,7 @@ struct ClusterStart {
           "the cluster supervisor exited with code \(exit.shellCode)",
           advice: "see \(directory.logFile(of: "supervise"))")
       }
-      // The supervisor takes its lock before it writes its pid there.
+      // The supervisor writes its PID to the lock file only after it has acquired the lock.
       return try ClusterProcesses(directory: directory).supervisor() == nil ? nil : true
     }
     let count = try ClusterCommandLines(plan, directory: directory).table.rows.count

@@ -25,7 +25,8 @@ struct ClusterStop {
   func stopAllButStore() throws {
     let processes = try ClusterProcesses(directory: directory)
     let sidecars = SidecarPlan(store: plan, directory: directory)
-    // A damaged record must fail before anything has been stopped.
+    // Read the sidecar plan first, so that a corrupt file causes an error before anything is
+    // stopped.
     _ = try sidecars.readPlan()
     if let supervisor = try processes.supervisor() {
       _ = try processes.terminate([supervisor], grace: .seconds(5))
@@ -138,7 +139,7 @@ struct ClusterStop {
     let pathArgument =
       pathArgument.count > 1 && pathArgument.hasSuffix(bytes: "/")
       ? String(pathArgument.dropLast()) : pathArgument
-    // The user set up such a mount or link, and the next `up` needs it.
+    // Keep a mount point or symbolic link, because the user created it and the next `up` needs it.
     let isMountOrLink =
       try Mounts.isMountPoint(directory.path)
       || Files.status(pathArgument, followLinks: false).kind == .link

@@ -274,7 +274,8 @@ final class ClusterSupervisor {
     host.enqueue(.removed(name))
   }
 
-  /// Adopted processes and predecessors may be children too.
+  /// Reaps all exited children, which may include adopted processes and processes that are being
+  /// replaced.
   private func reapChildren() {
     do throws(Errno) {
       while let (pid, exit) = try Process.reapAnyExitedChild() {
@@ -298,7 +299,8 @@ final class ClusterSupervisor {
     host.enqueue(.exited(name, pid: pid, wasRequested: wasRequested || requestsRestart))
   }
 
-  /// A command requests a successor by renaming a process's PID file to that of its predecessor.
+  /// Starts the requested replacement processes. A command requests one by renaming a process's PID
+  /// file to its `predecessor` path.
   private func startSuccessors() {
     for name in processes.keys
     where Files.exists(directory.predecessorPIDFile(of: name))

@@ -12,7 +12,8 @@ struct ComponentLogs {
 
   /// The size at which `NAME.log` is rotated to `NAME.log.1`.
   private static let bytesMax: UInt64 = 10 << 20
-  /// A thread that waits for the disk stops late. This is well below the store's election timeout.
+  /// How long to wait for a process to pause. A thread that is blocked on disk I/O pauses late. The
+  /// limit is well below the store's election timeout.
   private static let pauseTimeout = Duration.milliseconds(50)
 
   /// Opens the log for a process that is about to start.
@@ -83,7 +84,8 @@ struct ComponentLogs {
   private static func copyRemainder(
     of log: borrowing FileDescriptor, to copy: borrowing FileDescriptor
   ) throws(Errno) {
-    // A process that logs faster than this loop copies must not keep the loop running.
+    // Stop after a short read, so that a process that logs continuously cannot keep this loop
+    // running.
     while case let bytes = try log.read(1 << 20), !bytes.isEmpty {
       try copy.write(bytes)
       if bytes.count < 1 << 20 { return }

@@ -23,7 +23,7 @@ struct ControlPlaneLabel {
         advice: "run 'keelson up' on this host to finish the setup")
     } _: { () -> Bool? in
       let view = try await access.readView(of: [key])
-      // An earlier write would conflict with the first update of the status.
+      // Wait for the Node's first status update, because an earlier write would conflict with it.
       guard let node = view[key], node.json["status"]?["addresses"] != nil else { return nil }
       guard node.meta.labels[Self.key] == nil else { return true }
       var labeled = node.json

@@ -13,12 +13,13 @@ struct GracefulStop {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Including the critical pods, the stop then fits within the timeout of the systemd unit.
+  /// The default grace period. It is short enough that all pods, including critical ones, stop
+  /// within the timeout of the systemd unit.
   static let gracePeriodDefault = "5m"
 
   func run(gracePeriod: Duration, steps: StepPrinter) async throws {
     let processes = try ClusterProcesses(directory: directory)
-    // In a multi-host cluster, a node without pods must also stop accepting them.
+    // In a multi-host cluster, include nodes without pods, so that they stop accepting new pods.
     let nodes = try plan.nodes.filter { try processes.process($0) != nil }
       .filter { try plan.membership != nil || !processes.podSupervisors(of: $0).isEmpty }
     guard !nodes.isEmpty, gracePeriod > .zero else { return }
@@ -30,7 +31,7 @@ struct GracefulStop {
     request.drains = try plan.otherHosts(in: directory).contains { $0.roles.contains(.node) }
     do {
       let all = nodes.map { ShutdownFiles(NodeDirectory(directory.nodePath($0))) }
-      // A request of `keelson node shutdown` stays in effect.
+      // Do not overwrite an active request from `keelson node shutdown`.
       for files in all where (try? files.activeRequest())?.preservesPods != false {
         try files.writeRequest(request)
       }
@@ -64,7 +65,7 @@ struct GracefulStop {
       for: [.stopping, .stopped, .reported], within: ClusterStatus.timeout * 4,
       "the node agent is not responding, or is of an earlier release")
     try await wait(for: [.stopped, .reported], within: request.timeMax, "timed out")
-    // The store may have no quorum.
+    // Ignore a timeout, because the store may have no quorum.
     try? await wait(for: [.reported], within: .seconds(request.drains ? 2 : 1), "")
   }
 }

@@ -104,8 +104,9 @@ struct Kubeconfig {
 
   private static let lists = ["clusters", "contexts", "users"]
 
-  /// Returns `keelson`, or `keelson2` and so on if other clusters use the earlier names. An entry
-  /// with the same address or CA belongs to the same cluster, or to one that it has replaced.
+  /// Returns the entry name for the cluster in `other`: `keelson`, or `keelson2` and so on if other
+  /// clusters use those names. An entry with the same address or CA is reused, because it belongs
+  /// to the same cluster or to a cluster that it replaced.
   func availableName(for other: Kubeconfig) -> String {
     let (newCluster, clusters) = (
       other.value["clusters"]?[0]?["cluster"], value["clusters"]?.array ?? []

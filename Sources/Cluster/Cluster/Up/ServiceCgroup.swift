@@ -6,8 +6,9 @@ import Linux
 enum ServiceCgroup {
   private static let root = "/sys/fs/cgroup"
 
-  /// Moves a cluster that was started from a login into the unit. At a reboot, systemd would
-  /// otherwise stop its processes with that session, before the unit stops the pods.
+  /// Moves the processes of a cluster that was started from a login session into the unit's cgroup.
+  /// Otherwise, at a reboot, systemd would stop them with that session before the unit stops the
+  /// pods.
   static func adoptProcesses(clusterOf supervisor: Int32) {
     guard let unitCgroup = cgroupPath(of: "self"), unitCgroup.hasSuffix(bytes: ".service"),
       let loginCgroup = cgroupPath(of: "\(supervisor)"), loginCgroup != unitCgroup,

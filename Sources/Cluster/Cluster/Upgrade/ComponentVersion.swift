@@ -11,7 +11,8 @@ public struct ComponentVersion {
   /// no working store.
   public static func runningVersions(in directory: ClusterDirectory) throws -> [ComponentVersion] {
     guard Files.exists(directory.path) else { return [] }
-    // Another user must not choose the programs that this one runs.
+    // Check the owner, because the directory determines which executables are run, and another user
+    // must not control that.
     guard try Files.status(directory.path).owner == Machine.userID else {
       throw CommandError("\(directory.path) belongs to another user; run this command as that user")
     }

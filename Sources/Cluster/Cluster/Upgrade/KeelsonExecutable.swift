@@ -22,7 +22,8 @@ struct KeelsonExecutable {
     )
   }
 
-  /// The newest format of the store's log that it reads. The first release lacks the flag.
+  /// The newest store log format that the executable can read. The first release lacks
+  /// `--store-format`, and reads format 1.
   var storeFormat: UInt64 {
     UInt64(run("version", "--store-format")?.output.text.filter { !$0.isNewline } ?? "") ?? 1
   }

@@ -27,7 +27,8 @@ struct PreUpgradeBackup {
         return steps.printStep("backup", "skipped: a snapshot of the encrypted store would be plain")
       }
       try await settings.requireEncryptionIfStoreEncrypted(access)
-      // A snapshot is not encrypted, so it stays on the host that already has the same data.
+      // A snapshot is not encrypted, so it is written only to the default directory on this host,
+      // which already has the same data.
       let (parent, format) =
         plan.hasCAKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
       let target = try BackupDirectory(
@@ -57,12 +58,14 @@ struct PreUpgradeBackup {
     }
   }
 
-  /// A host without a control plane lacks the keys that a complete backup needs.
+  /// Writes only a store snapshot. A host without the control plane role lacks the keys that a
+  /// complete backup needs.
   private func writeSnapshot(to path: String) async throws {
     let (partial, parent) = (path + BackupWriter.partialSuffix, Files.directory(of: path))
     try Files.removeOnTermination(partial)
     let file = try Files.open(partial, [.write, .create, .exclusive])
-    // The file no longer exists after the rename. Otherwise, an earlier error is being reported.
+    // Ignore errors: either the file has already been renamed, or an earlier error is being
+    // reported.
     defer { try? Files.remove(partial) }
     let store = HostStore(try access.client())
     try await store.closingAfter {

@@ -9,9 +9,11 @@ struct ProcessReplacement {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Longer than the time that an API server allows for requests in flight.
+  /// The grace period for stopping a process. It is longer than the time that an API server allows
+  /// for in-flight requests.
   private static let grace = Duration.seconds(15)
-  /// An API server reads all objects before it takes over.
+  /// The timeout of a socket handover. It is long because an API server reads all objects before it
+  /// takes over.
   private static let handoverTimeout = Duration.seconds(120)
 
   private var readiness: ClusterReadiness {
@@ -37,7 +39,7 @@ struct ProcessReplacement {
   func withoutConcurrentReplacement<Value>(
     timeout: Duration, _ body: () async throws -> Value
   ) async throws -> Value {
-    // The disk may be read-only.
+    // Open the lock file for reading only, because the disk may be read-only.
     let lock = try Files.open(directory.replacementLock, [.read, .create], mode: 0o600)
     let deadline = Machine.now() + timeout
     while try !lock.tryLock(exclusive: false), Machine.now() < deadline {

@@ -212,7 +212,8 @@ struct HostUpgrade {
     do throws(StoreError) {
       isUnused = try await client.sendAuthRequest(AuthStatusRequest()).authRevision == 1
     } catch {
-      // A member that has not been upgraded lacks the RPC, and prevents the use of authentication.
+      // A member that has not been upgraded does not implement this RPC (code 12). Authentication
+      // cannot be used while such a member exists.
       if case .status(let status) = error { isUnused = status.code == 12 } else { isUnused = false }
     }
     await client.close()

@@ -108,7 +108,7 @@ private struct BackupEntryDecoder {
   private var metadata = ByteBuffer()
   private var checksums = ByteBuffer()
   private var isVerified = false
-  /// The bytes of the tar file that have not been received yet, as far as they are known.
+  /// The number of bytes of the tar file that are known to be still missing.
   private var missingBytes = Int128(TarWriter.endOfArchive.count)
 
   init(makeHasher: @escaping () -> any BackupHasher) {

@@ -11,7 +11,7 @@ public enum HostDataDirectory: Hashable, Sendable, CustomStringConvertible {
   /// The entry with one line for each directory that the backup lacks.
   public static let omissionsPath = prefix + "omitted.txt"
 
-  /// Returns the directory that contains an entry of an archive.
+  /// Creates the value for the directory that contains the given archive entry.
   public init?(entry path: String) {
     switch path.removingPrefix(Self.prefix)?.split(byte: "/") ?? [] {
     case let names where names.count > 1 && names[0] == "history": self = .history

@@ -42,8 +42,8 @@ public struct CARotationState: Hashable, Sendable {
     var next = (step: Step.introduce, due: signer.renewalTime)
     if let successor {
       let trustedByAllAt = successor.start.milliseconds + validity.leafValidity.milliseconds
-      // A cluster that was switched off may have introduced the successor late, and cannot wait
-      // that long.
+      // Promote no later than 11/12 of the signer's lifetime. A cluster that was powered off may
+      // have introduced the successor too late to wait a full leaf validity period.
       next = (.promote, min(WallTime(milliseconds: trustedByAllAt), signer.time(atTwelfths: 11)))
     }
     for (index, predecessor) in predecessors.enumerated() where predecessor.end < next.due {

@@ -117,7 +117,8 @@ public struct ClusterTraffic: Sendable {
     return rules
   }
 
-  /// Pods reach only Services and `podPorts`, so the host's other closed ports stay closed to them.
+  /// Returns the input rules. Pods may reach only Services and `podPorts`, so the host's other
+  /// closed ports stay closed to them.
   private func inputRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .input, family: network.pods.family)
     var senders = interfaces.map { name in

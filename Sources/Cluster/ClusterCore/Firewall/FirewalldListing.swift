@@ -56,7 +56,7 @@ public struct FirewalldListing: Sendable {
       lines += ["add chain \(chainSpec)", "flush chain \(chainSpec)"]
       lines += (texts + ["return comment \"\(comment)\""]).map { "add rule \(chainSpec) \($0)" }
     }
-    // The jump comes first, because every zone ends with its own verdict.
+    // Insert the jump at the start of the base chain, because every zone ends with its own verdict.
     return lines + (handles.isEmpty ? ["insert rule \(base) jump \(chain.rawValue)"] : [])
   }
 }

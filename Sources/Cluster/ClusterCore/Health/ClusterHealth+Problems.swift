@@ -16,7 +16,7 @@ extension ClusterHealth {
     }
   }
 
-  /// Other hosts need this time to notice that a host's test pods are back.
+  /// The time that other hosts need to detect that a host's test pods are running again.
   private static let recoverySeconds: Int64 = 20
 
   var problemFindings: [HealthFinding] {
@@ -67,7 +67,8 @@ extension ClusterHealth {
     isSingleHost ? local : snapshot.hosts.first { $0.name == name }
   }
 
-  /// Returns one finding for each host that the failed connections have in common.
+  /// Groups the failed connections by the host that they have in common, and returns one finding
+  /// for each such host.
   private func peerFindings(_ reports: [ProblemReport]) -> [HealthFinding] {
     var (remaining, findings) = (reports, [HealthFinding]())
     func endpointHosts(_ report: ProblemReport) -> [String] {

@@ -33,7 +33,7 @@ public struct ClusterHealth: Sendable {
       isReachable: snapshot.hosts.contains { $0.report?.reachesStore == true },
       startCommand: snapshot.startCommand)
     let offsets = snapshot.hosts.filter { $0.report != nil }.map(\.clockOffsetSeconds).sorted()
-    // With an even number of hosts, the candidate that is closer to the local clock wins.
+    // With an even number of hosts, use the middle value that is closer to the local clock.
     let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
     medianClockOffset = middle.min { $0.magnitude < $1.magnitude } ?? 0
     let hostFindings = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
@@ -68,7 +68,7 @@ public struct ClusterHealth: Sendable {
     }
   }
 
-  /// The findings without their consequences.
+  /// The findings, excluding those that are caused by another finding.
   public var findings: [HealthFinding] { allFindings.filter { $0.cause == nil } }
 
   /// Whether an administrator must act.
@@ -133,7 +133,8 @@ public struct ClusterHealth: Sendable {
     }
   }
 
-  /// The clause that follows the failure of a member.
+  /// The text to append to the message about a failed member. It is empty unless one more failure
+  /// would lose quorum.
   var toleranceText: String {
     store.hasQuorum == true && store.failureTolerance == 0
       ? "; the store loses quorum if one more member fails" : ""
@@ -173,7 +174,7 @@ public struct ClusterHealth: Sendable {
     let controlPlane = Set(known.filter { $0.host.roles.contains(.controlPlane) }.map(\.version))
       .sorted(by: VersionSkew.isOlder)
     let unsupported = known.compactMap { host, version -> HealthFinding? in
-      // Between two servers, the older one is the one to upgrade.
+      // If two servers are incompatible, report the older one, because it must be upgraded.
       let others = controlPlane.filter { !host.roles.isServer || VersionSkew.isOlder(version, $0) }
       let tooNew = host.roles.contains(.controlPlane) ? [] : controlPlane.prefix(1)
       let other = (others + tooNew).last {

@@ -17,7 +17,8 @@ extension HealthFinding {
     return findings.sorted { $0.severity.rank < $1.severity.rank }
   }
 
-  /// An outage is printed after its cause, because the cause does not show how serious it is.
+  /// Whether the finding is an outage. An outage is printed even if another finding causes it,
+  /// because the cause alone does not show the severity.
   private var isOutage: Bool { id == .noQuorum || id == .apiAddressDown }
 
   /// The findings that follow when a host's processes cannot use the store.
@@ -39,10 +40,11 @@ extension HealthFinding {
     }
     switch id {
     case .hostRemoved, .addressChanged, .hostUnreachable, .hostStopped:
-      // The other nodes report their missing routes to this host, and to its API server.
+      // A host that is down also causes other nodes to report missing routes to it and to its API
+      // server.
       return isSameHost && (isProcess || isMember || isTraffic)
         || [.networkProblem, .servicesDown].contains(effect.id)
-    // Nothing restarts a failed process.
+    // While the supervisor is hung, failed processes are not restarted.
     case .supervisorHung: return isSameHost && (isProcess || isMember)
     case .diskReadOnly: return isSameHost && (isProcess || isMember || effect.id == .diskFull)
     case .diskFull:

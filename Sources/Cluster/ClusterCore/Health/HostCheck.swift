@@ -5,7 +5,8 @@ struct HostCheck {
   let host: ObservedHost
   let cluster: ClusterHealth
 
-  /// Certificates tolerate a clock that is set back by one minute.
+  /// The maximum clock skew. It is below the one minute by which a clock can be set back without
+  /// affecting certificates.
   private static let clockSkewSecondsMax: UInt64 = 30
 
   var findings: [HealthFinding] {
@@ -100,7 +101,8 @@ struct HostCheck {
     }
   }
 
-  /// Removing a host requires a control plane host and a quorum.
+  /// The advice for a permanently lost host. Removing a host requires a control plane host and a
+  /// quorum.
   private var lostHostFix: String {
     let controlPlane = cluster.snapshot.hosts.first { other in
       if case .unreachable = other.response { false } else { other.roles.contains(.controlPlane) }
@@ -297,7 +299,7 @@ struct HostCheck {
 }
 
 extension HostHealth.Component {
-  /// The state as the predicate of a sentence.
+  /// The state as text that follows the component's name in a message.
   var stateText: String {
     let text =
       switch state {

@@ -27,7 +27,8 @@ extension HostHealth: JSONRecord {
 }
 
 extension HostHealth.Component: JSONRecord {
-  /// A kind or state of a later release counts as an add-on, or as not ready.
+  /// Decodes a component. An unknown kind from a newer release is treated as an add-on, and an
+  /// unknown state as not ready.
   public static let jsonDefaults = Self(name: "", kind: .addOn, state: .notReady)
   public static let jsonMembers: Members = [
     .required("name", \.name), .optional("kind", \.kind), .optional("state", \.state),
@@ -73,7 +74,7 @@ extension NodeHealth: JSONRecord {
 }
 
 extension HostHealth.ComponentProblem: JSONRepresentable {
-  /// A kind of a later release counts as `other`.
+  /// Decodes a problem. An unknown kind from a newer release is treated as `other`.
   public static func decode(_ json: JSONValue) -> Self? {
     func stringField(_ name: String) -> String { json[name]?.string ?? "" }
     let kind = OperationalProblem.Kind(rawValue: stringField("kind")) ?? .other

@@ -99,7 +99,8 @@ public struct StoreHealth: Sendable {
     )
   }
 
-  /// A graceful deletion and a finalizer first update the object, which the alarm prevents.
+  /// Returns the advice for a full store. It uses forced deletion, because graceful deletion and
+  /// finalizers first update the object, which the NOSPACE alarm prevents.
   private func noSpaceAdvice(_ member: MemberHealth) -> String {
     let quota = min(member.quotaBytes, .max / 2) * 2
     return """

@@ -1,14 +1,14 @@
 public import Base
 
-/// Decides whether this control plane host holds the API virtual IP. It follows VRRP (RFC 9568):
-/// the holder keeps claiming the address, and another host takes over when the claims stop.
+/// Decides whether this control plane host holds the API virtual IP. As in VRRP (RFC 9568), the
+/// holder periodically sends a claim, and another host takes over when the claims stop.
 ///
-/// It does not use the store, because it would have to wait for the store's own election. Two
-/// holders cannot corrupt data, because all API servers are equivalent.
+/// The election does not use the store, because it would have to wait for the store's own leader
+/// election. Having two holders cannot corrupt data, because all API servers are equivalent.
 ///
-/// Missing claims do not distinguish a failed holder from a network partition, but ARP does. While
-/// another host responds to ARP for the address, only a host that has just reached a quorum may
-/// hold it.
+/// ARP distinguishes a failed holder from a network partition, which missing claims alone cannot.
+/// While another host responds to ARP for the address, a host may hold the address only if it has
+/// recently reached a store quorum.
 public struct VirtualIPElection: Sendable {
   /// The message that the holder sends to all other control plane hosts on each tick.
   public struct Claim: Hashable, Sendable {
@@ -87,7 +87,7 @@ public struct VirtualIPElection: Sendable {
   /// host's address, so that one host takes over and the others receive its claim in time.
   public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
     self.isReady = isReady
-    // A host that was stalled may have unread claims.
+    // If this process was stalled, claims may have arrived that it has not read yet.
     let wasStalled = now - lastTick > Self.claimTimeout
     let hasProbed = needsARPProbe
     lastTick = now
@@ -99,7 +99,8 @@ public struct VirtualIPElection: Sendable {
     conflict?.probes += 1
     var mayAcquire = true
     if let since = conflict?.since {
-      // An earlier check may have succeeded before the partition began.
+      // Ignore a store check that began before the conflict, because it may have succeeded before
+      // the partition.
       let confirmed = quorum.flatMap { $0.begun >= since ? $0.ended : nil }
       let isExpired = now - (confirmed ?? since) > Self.quorumValidity
       mayAcquire = confirmed != nil && !isExpired

@@ -5,8 +5,8 @@ public struct HostAgentReport: Hashable, JSONRecord {
   public var version: String
   /// Whether all client certificates of the host contain its uid.
   public var hasHostCertificates = false
-  /// The generation of the CAs that the host trusts and has its certificates from, or 0 while it
-  /// is changing them. Nil for a version that does not report it.
+  /// The generation of the CAs that the host trusts and that issued its certificates, or 0 while
+  /// the host is switching CAs. Nil for a release that does not report it.
   public var caGeneration: Int64?
   /// The `ClusterSettings.id` that `state` refers to.
   public var settingsID = ""

@@ -48,8 +48,9 @@ public struct HostHistory: Hashable, Sendable {
   /// Deletes the record of a removal. If the store still has it, the host agent adds it again.
   public mutating func forgetRemoval(of uid: String) { removed.remove(uid) }
 
-  /// Adds the store's revocations. They extend to the CNs that all servers share as soon as no
-  /// remaining server depends on those. A restore does not undo either.
+  /// Adds the store's revocations. Once no remaining server depends on the CNs that all servers
+  /// share, the revocations of servers are extended to those CNs. Restoring the store undoes
+  /// neither change.
   public mutating func recordRevocations(
     _ added: [String: HostRevocation], hosts: HostList, reports: [String: HostAgentReport]
   ) {
@@ -85,7 +86,8 @@ public struct HostHistory: Hashable, Sendable {
   public func registration(of host: Host, in hostList: HostList) -> Registration {
     if removed.contains(host.uid) { return .removed }
     if hostList[host.name]?.uid == host.uid { return .registered }
-    // A release with shorter uids may have removed the host without recording that.
+    // A short uid comes from an older release, which may have removed the host without recording
+    // the removal.
     guard host.uid.utf8.count == Host.uidLength || seen[host.uid] != nil else { return .removed }
     let other = excludingRemoved(hostList).hosts.first {
       $0.name == host.name || $0.address == host.address || $0.podRangeIndex == host.podRangeIndex

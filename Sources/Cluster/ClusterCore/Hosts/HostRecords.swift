@@ -3,7 +3,7 @@ public import Base
 /// The store's records of a cluster's hosts, and the transactions that change them.
 public struct HostRecords: Hashable, Sendable {
   private var hosts: [String: Host] = [:]
-  /// The uids that have a tombstone, and whether that contains a revocation.
+  /// For each uid that has a tombstone, whether the tombstone contains a revocation.
   private var tombstones: [String: Bool] = [:]
   /// The revocations by host uid.
   public private(set) var revocations: [String: HostRevocation] = [:]
@@ -44,7 +44,8 @@ public struct HostRecords: Hashable, Sendable {
   public mutating func detectRemoval(since before: HostList, at now: WallTime) {
     guard let host = before.host(removedIn: list) else { return }
     removed.insert(host.uid)
-    // A replacement has received its certificates by now, and the revocation could include them.
+    // Do not revoke by name if the host was replaced, because that could also revoke the
+    // certificates that the replacement has already received.
     if revocations[host.uid] == nil, hosts[host.name] == nil {
       revocations[host.uid] = HostRevocation(of: host, at: now)
     }
@@ -70,8 +71,8 @@ public struct HostRecords: Hashable, Sendable {
       + [.putTombstone(uid: host.uid, revocation)]
   }
 
-  /// Returns the next transaction that repeats a removal which a restore has undone. It is empty
-  /// if the store has all removals of the history.
+  /// Returns the next transaction that reapplies a removal that was undone by a restore. It is
+  /// empty if the store already reflects all removals in the history.
   public func writes(repeatingRemovalOf history: HostHistory) -> [Write] {
     if let host = list.hosts.first(where: { history.removed.contains($0.uid) }) {
       // A host that has replaced this one continues to use the Node.

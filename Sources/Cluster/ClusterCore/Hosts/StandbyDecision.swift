@@ -12,7 +12,7 @@ public struct StandbyDecider: Sendable {
     /// Repeated for as long as the standby is needed.
     case start
     case stop
-    /// This host has become the owner.
+    /// Keeps the add-on running, because this host has become its owner.
     case keep
   }
 

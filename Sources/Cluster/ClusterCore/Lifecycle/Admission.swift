@@ -13,8 +13,9 @@ public struct JoinRequest: Hashable, Sendable {
     (self.joiningHost, self.podRange) = (joiningHost, podRange)
   }
 
-  /// Returns the record to store. `digest` hashes a string with the joining host's secret, so every
-  /// host can read the uid, but only that host can repeat its join.
+  /// Returns the record to store. The uid is derived with `digest`, which hashes a string with the
+  /// joining host's secret. Every host can read the uid, but only the joining host can repeat its
+  /// join.
   public func admittedRecord(in list: HostList, history: HostHistory, digest: (String) -> String)
     throws(HostList.Rejection) -> Host
   {
@@ -53,8 +54,9 @@ public struct HostCertificateIdentity: Hashable, Sendable {
     return host
   }
 
-  /// Returns the record for a renewal while the store is down, because the store may be waiting for
-  /// this host's member. That member can be a voter before its host is in `servers`.
+  /// Returns the record of a server that renews its certificates while the store is down. This is
+  /// allowed because the store may need that server's member for a quorum. The member can be a
+  /// voter before its host is in `servers`.
   public func serverRecord(in servers: HostList, history: HostHistory) throws(HostList.Rejection) -> Host?
   {
     let known = history.includingMissing(servers)

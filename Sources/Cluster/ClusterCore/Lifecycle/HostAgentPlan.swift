@@ -12,7 +12,7 @@ public struct HostAgentPlan: Hashable, Sendable {
   public enum Step: Hashable, Sendable {
     /// Saves the history, and the deny lists that follow from it.
     case saveHistory(HostHistory)
-    /// This step changes the store, which triggers the next plan.
+    /// Registers this host. The resulting change to the store triggers the next plan.
     case register(RegistrationPlan.Step)
     case saveCAs
     /// Stores this host's CAs if they are still later than the store's.

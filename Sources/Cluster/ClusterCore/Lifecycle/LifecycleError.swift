@@ -5,7 +5,8 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
   case singleHostClusterExists(directory: String)
   case alreadyJoined(host: String)
   case hostRemoved(String)
-  /// The host has stopped for a cluster that was restored at this address.
+  /// This host has stopped, because a cluster that was restored at the given address has replaced
+  /// it.
   case hostReplaced(by: IPv4Address)
   /// The store does not list the member whose data this host has.
   case memberOutdated(String, server: IPv4Address?)

@@ -1,4 +1,5 @@
-/// Keeps a host's record in the store, which loses it when it is restored from an older backup.
+/// Decides how to ensure that the store has a host's record, which is lost if the store is restored
+/// from an older backup.
 public struct RegistrationPlan: Hashable, Sendable {
   /// This host according to its own files.
   public let host: Host
@@ -12,7 +13,7 @@ public struct RegistrationPlan: Hashable, Sendable {
     /// Renews the certificates of a node, which makes the control plane host register it. That
     /// host's history may be more complete, so `conflict` applies only if the request fails.
     case requestRegistration(conflict: HostList.Rejection?)
-    /// Stores `announcement(of:in:)`, which a restore has undone.
+    /// Stores `announcement(of:in:)` again, after a restore has reverted it.
     case announce
     /// Stores this host's address and roles.
     case update

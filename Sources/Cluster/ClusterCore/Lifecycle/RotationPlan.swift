@@ -27,7 +27,8 @@ public struct RotationPlan: Hashable, Sendable {
       generation: Int64
     ) {
       for host in list.hosts where host.name != localHost {
-        // Hosts of earlier releases report no generation. Those without any report have short uids.
+        // Skip hosts of earlier releases, which report no generation. A host without any report is
+        // from an earlier release if its uid is short.
         let initial: Int64? = host.uid.utf8.count == Host.uidLength ? 0 : nil
         guard let applied = reports[host.uid].map(\.caGeneration) ?? initial else {
           continue
@@ -88,12 +89,13 @@ public struct RotationPlan: Hashable, Sendable {
       if let index, rotation.signer.isValid(at: now) { return (.retire(index), now) }
       return rotation.nextStep(under: validity)
     }
-    // An expired CA that stays in the list does no harm.
+    // Postpone retirements while hosts are pending. Keeping an expired CA in the list is harmless.
     var state = rotation
     state.predecessors = []
     let (step, due) = state.nextStep(under: validity)
     guard let successor = state.successor else { return (step, due) }
-    // A host that never returns must not keep the others on a CA that expires.
+    // Limit the wait, so that a permanently unavailable host cannot delay the promotion until the
+    // old CA expires.
     let deadline = CertificateLifetime(start: successor.start, end: state.signer.end).time(
       atTwelfths: 6)
     return (step, max(due, deadline))

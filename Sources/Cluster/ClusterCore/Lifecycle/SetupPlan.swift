@@ -26,7 +26,7 @@ public struct SetupPlan: Hashable, Sendable {
     case createSecret
     /// Requests that a control plane host write this host's record and sign its certificates.
     case requestAdmission
-    /// An earlier attempt may have left the CAs of another cluster.
+    /// Deletes existing keys, because an earlier attempt may have left the CAs of another cluster.
     case deleteKeys
     /// Saves the cluster key, the CAs, the server list, the certificates and the settings.
     case saveResponse

@@ -33,7 +33,7 @@ public struct StartPlan: Hashable, Sendable {
     /// Applies `RegistrationPlan` and `MemberPlan.requireListed`, if the store responds.
     case checkRegistration
     /// Fails if a working API server on another host has the API virtual IP, and its store does not
-    /// list this host's member. It then belongs to a restored copy of the cluster.
+    /// list this host's member. Such a server belongs to a restored copy of the cluster.
     case checkAPIAddress
     /// Applies `MemberPlan.additionSteps`.
     case addMember
@@ -57,7 +57,8 @@ public struct StartPlan: Hashable, Sendable {
 
   public func steps() throws(LifecycleError) -> [Step] {
     let preparation: [Step] = [.updateFirewall] + (try membershipSteps())
-    // After a change of roles, a running supervisor would start the member before it is added.
+    // After a change of roles, write the process table last. Otherwise, a running supervisor would
+    // start the member before it is added to the store.
     let hasChanged = (host?.generation ?? 0) > 0
     var steps: [Step] = [.renewCertificates]
     steps += hasChanged ? preparation + [.updateProcesses] : [.updateProcesses] + preparation
@@ -65,7 +66,8 @@ public struct StartPlan: Hashable, Sendable {
     if restarts { steps.append(.restartComponents) }
     guard waits else { return steps }
     steps += [.awaitProcesses] + announcementSteps + [.updateNode]
-    // The Service "kubernetes" may have the old address until all control plane hosts have changed.
+    // Skip the network check after a change of the API virtual IP. The Service "kubernetes" may
+    // have the old address until all control plane hosts are updated.
     return hasNewAPIAddress ? steps : steps + [.checkPodNetwork]
   }
 
@@ -80,8 +82,8 @@ public struct StartPlan: Hashable, Sendable {
     guard !servers.hosts(with: .store, excluding: host.name).isEmpty else {
       // The member would create an empty store, and the nodes would stop their pods.
       if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
-      // If the original has returned, a restored host must start so that it can notify the
-      // original.
+      // Skip the check on a restored host. If the original cluster is running again, this host must
+      // start in order to notify it.
       return hasMemberData && !hasReplacedServers ? [.checkAPIAddress] : []
     }
     return [.checkRegistration] + (needsData ? [.addMember] : [])

@@ -16,7 +16,8 @@ public struct UpgradePlan: Hashable, Sendable {
     public let name: String
     public let isMember: Bool
     public let isOutdated: Bool
-    /// A member of the first release exits without responding to the requests in progress.
+    /// Whether the process exits without responding to in-flight requests, as a store member of the
+    /// first release does.
     public var dropsRequests = false
 
     public init(name: String, isMember: Bool, isOutdated: Bool) {

@@ -31,8 +31,8 @@ public struct NetworkChecks: Sendable {
     var reason: String
   }
 
-  /// A failure becomes a problem only after both limits, so that restarts and lost packets are
-  /// ignored.
+  /// The number of failures and their duration that must both be reached before a problem is
+  /// reported. This ignores restarts and lost packets.
   private static let (failuresMin, failureDurationMin) = (3, Duration.seconds(20))
 
   public init(node: String) {

@@ -47,10 +47,12 @@ public struct LivenessCheck: Sendable {
   public static let period = Duration.seconds(10)
   /// The same as in kubeadm's liveness probes.
   private static let failureThreshold = 8
-  /// Applies until the first response. A new store member may wait for its peers.
+  /// The failure threshold until the first response. It is higher because a new store member may
+  /// wait for its peers.
   private static let startupFailureThreshold = 60
   private static let cpuTimeMax = Duration.seconds(300)
-  /// Applies until the first response. A store member may replay a large log.
+  /// The CPU time limit until the first response. It is higher because a store member may replay a
+  /// large log.
   private static let startupCPUTimeMax = Duration.seconds(3600)
 
   /// Records a sample. The caller must send a probe if the sample's probe is idle.

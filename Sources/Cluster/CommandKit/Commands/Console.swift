@@ -11,7 +11,8 @@ public func printOutput(_ text: String, terminator: String = "\n") {
 public func printLogLine(_ line: String) { write(Bytes(line + "\n"), to: .output) }
 
 /// Escapes control characters other than newline and tab, so that text from objects cannot control
-/// the reader's terminal. JSON stays valid, because it can contain only those from U+007F on.
+/// the reader's terminal. JSON stays valid, because the only such characters that it can contain
+/// unescaped are U+007F and above.
 public func escapingControlCharacters(_ text: String) -> Bytes {
   let bytes = Bytes(text)
   func isControlCharacter(_ value: UInt32) -> Bool {

@@ -2,7 +2,8 @@ public import Base
 public import Linux
 
 extension Process {
-  /// Runs a program and returns its output, or nil if it fails. It prints its own errors.
+  /// Runs a program and returns its output, or nil if it fails. The program inherits standard
+  /// error.
   public static func output(of program: String, _ arguments: [String]) throws(Errno) -> Bytes? {
     let pipe = try Pipe()
     var specification = ProcessSpecification(program, arguments)

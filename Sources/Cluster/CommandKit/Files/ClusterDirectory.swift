@@ -118,7 +118,7 @@ public struct ClusterDirectory: Hashable, Sendable {
     where Files.exists(parent) {
       for owner in try Files.list(parent).sorted() {
         let directory = "\(parent)/\(owner)/\(name)"
-        // Deleted volumes cannot be recovered without their cluster.
+        // Ignore `.deleted`, because deleted volumes cannot be recovered without their cluster.
         if Files.exists(directory), try Files.list(directory).contains(where: { $0 != ".deleted" })
         {
           found.append(directory)

@@ -4,10 +4,10 @@ import KubeClient
 import KubeClientCore
 import Linux
 
-/// A difference between the cluster on this host and the one that `$KUBECONFIG` selects.
+/// A mismatch between the cluster on this host and the one that `$KUBECONFIG` selects.
 ///
-/// Object commands then use the former and other commands the latter, so a user could change the
-/// wrong cluster.
+/// Commands that access the store directly use the cluster on this host, and other commands use the
+/// selected one, so a user could change the wrong cluster.
 public final class ClusterMismatch: Sendable {
   private let target: String
   private let isInteractive: Bool

@@ -8,14 +8,18 @@ extension FlagSet {
     "authorization-webhook-config-file", "client-crl-file", "enable-admission-plugins",
     "encryption-provider-config", "seccomp-default", "service-account-max-token-expiration",
   ]
-  /// Flags of that kind that restrict access only when they are false.
+  /// Flags of kube-apiserver and the kubelet that Keelson lacks, and that restrict access only when
+  /// set to false.
   private static let unsupportedPermissions = ["allow-privileged", "enable-debugging-handlers"]
-  /// Restrictions of API servers and agents. The supervisor passes no `KEELSON_` variable on.
+  /// Flags that restrict access to API servers and agents. Their `KEELSON_` variables have no
+  /// effect when starting a cluster, because the supervisor does not pass them to its child
+  /// processes.
   private static let daemonRestrictions = [
     "host-processes", "oidc-required-claim", "tls-cipher-suites", "tls-min-version",
   ]
 
-  /// Returns an error message if a variable requests a restriction that this command would ignore.
+  /// Returns an error message if an environment variable sets an access restriction that this
+  /// command would ignore.
   func ignoredRestrictionMessage(in environment: [String: String]) -> String? {
     let startsCluster = ["keelson up", "keelson init", "keelson join"].contains(command)
     guard startsCluster || ["keelson apiserver", "keelson agent"].contains(command) else {

@@ -27,8 +27,8 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// Returns the endpoints and credentials of the flags. If there are none, it returns those of the
-  /// store on this host, with the certificate for `role` if there is one.
+  /// Returns the store endpoints and credentials from the flags. If the flags specify none, uses
+  /// the store on this host, with the certificate for `role` if there is one.
   public func storeConnection(role: String? = nil) throws(InvalidFlagError) -> (
     endpoints: [String], credentials: StoreCredentials, notice: String?
   ) {
@@ -49,7 +49,7 @@ extension FlagValues {
   public func storeClient(loop: EventLoop, role: String? = nil) throws -> StoreClient {
     let (endpoints, credentials, notice) = try storeConnection(role: role)
     if let notice { printError(notice) }
-    // Shorter times would keep the loop busy.
+    // Shorter keepalive times would keep the event loop busy.
     func clampedDuration(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(
       keepaliveTime: clampedDuration("keepalive-time"), keepaliveTimeout: clampedDuration("keepalive-timeout"))

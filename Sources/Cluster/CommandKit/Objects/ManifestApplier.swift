@@ -18,7 +18,7 @@ public struct ManifestApplier {
 
   /// The maximum number of attempts when a write conflicts, as in kubectl.
   private static let attemptsMax = 5
-  /// The maximum number of checks for the ServiceAccount of a new namespace.
+  /// The maximum number of times to check whether a new namespace has its ServiceAccount yet.
   private static let accountWaitsMax = 10
 
   /// Applies the manifests, and calls `onApplied` for each object in order.

@@ -9,7 +9,7 @@ import Schemas
 public struct ManifestFiles {
   let values: FlagValues
   let loop: EventLoop
-  /// The namespace of the manifests that have none.
+  /// The namespace for manifests that do not specify one.
   public let namespace: String
 
   public init(values: FlagValues, namespace: String, loop: EventLoop) {

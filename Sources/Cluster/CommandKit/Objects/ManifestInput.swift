@@ -4,12 +4,12 @@ public import ReconcilerKit
 public import Registry
 import Schemas
 
-/// The text of manifest files, and the namespace to read them in.
+/// The contents of manifest files, and their default namespace.
 public struct ManifestInput: Sendable {
   public typealias File = (name: String, text: Bytes)
 
   public let files: [File]
-  /// The namespace of the manifests that have none.
+  /// The namespace for manifests that do not specify one.
   public let namespace: String
   public let isNamespaceGiven: Bool
   public var yamlOptions = YAMLOptions()

@@ -46,7 +46,7 @@ extension DirectObjectClient {
     ).explain(object)
   }
 
-  /// The reconcilers whose leader election has a candidate.
+  /// Returns the names of the reconcilers that have at least one leader election candidate.
   private func electedReconcilers() async throws -> Set<String> {
     let prefix = KeyCollection.candidates.prefix
     let found = try await client.range(

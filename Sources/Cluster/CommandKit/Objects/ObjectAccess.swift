@@ -165,8 +165,8 @@ public struct DirectObjectClient: Sendable {
     }
   }
 
-  /// Commits the transaction. Returns false if a comparison fails. Events would get no lease, but
-  /// administrator commands record none.
+  /// Commits the transaction. Returns false if a comparison fails. No Event lease is needed,
+  /// because administrator commands record no Events.
   public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
     var request = transaction.txnRequest(eventLease: 0)
     request.client = "keelson"

@@ -44,8 +44,8 @@ public enum BalancerFlags {
   /// Validates the flags, and returns the values of those that are set, by name.
   public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String: String] {
     let settings = try settings(values)
-    // Only this check requires the program. The controller manager starts without it, because
-    // everything else depends on that component.
+    // The program's existence is checked only here. The controller manager must start even if the
+    // program is missing, because the rest of the cluster depends on the controller manager.
     if let path = settings.provider, !Files.exists(path) {
       throw InvalidFlagError("--\(provider): \(path) does not exist")
     }

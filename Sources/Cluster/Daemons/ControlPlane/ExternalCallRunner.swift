@@ -20,7 +20,8 @@ struct ExternalCallRunner {
   }
 
   func run(_ call: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
-    // The deadline includes the wait for a thread, because the next leader relies on it.
+    // The deadline includes the time spent waiting for a thread, because the next leader assumes
+    // that the call has ended by the deadline.
     let deadline = Machine.now() + call.timeout
     loop.offload(to: workers, { Self.runProgram(of: call, by: deadline) }, completion: finish)
   }

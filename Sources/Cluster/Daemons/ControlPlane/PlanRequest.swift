@@ -103,7 +103,8 @@ extension ForecastRequest {
 }
 
 extension DirectObjectClient {
-  /// Adds the other keys that a forecast needs to the API objects. Revision 0 is the current one.
+  /// Returns a view of the API objects plus the other store keys that a forecast needs. Revision 0
+  /// means the current revision.
   fileprivate func forecastView(of objects: [StoredObject], at revision: Int64) async throws -> (
     view: ClusterView, revision: Int64
   ) {

@@ -73,7 +73,8 @@ struct DNSFlags {
   }
 
   func settings() throws(InvalidFlagError) -> DNSSettings {
-    // For agents, an empty domain means "no search list", and `up` passes their value on.
+    // An empty domain is replaced by the default. `keelson up` passes the agents' value, in which
+    // empty means "no search list".
     guard let domain = DomainName(textIfNotEmpty("cluster-domain") ?? NetworkSettings().clusterDomain) else {
       throw InvalidFlagError("--cluster-domain: expected a domain name, such as cluster.local")
     }

@@ -5,7 +5,8 @@ import Linux
 import NodeAgent
 
 extension Command {
-  /// A supervisor that is not forked from the template. Agents of earlier releases start it.
+  /// An internal command that runs a pod supervisor as a new process, instead of forking it from
+  /// `supervisor-template`. Agents of earlier releases start it.
   public static let podSupervisor = Command(
     "pod-supervisor", summary: "Supervise one pod's containers (started by the node agent)."
   ) {

@@ -151,7 +151,8 @@ public struct ProxyFlags {
           + "dual-stack, append a comma and an IPv6 address")
     }
     let pods = try values.ipRanges("cluster-cidr", freeBitsMin: 2)
-    // The range must contain the DNS server's address, which is the tenth.
+    // The range must be large enough for the DNS server's address, which is the tenth address in
+    // it.
     let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
     guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
       let flag = pods.map(\.family) == addresses.map(\.family) ? "service-cidr" : "cluster-cidr"

@@ -8,15 +8,16 @@ import Linux
 import StoreClient
 import Transport
 
-/// Runs the history of an API server: it collects events on the loop, and steps a `HistoryWorker`
-/// with them on another thread. Every method is for the loop's thread.
+/// Records the cluster history for an API server. It collects events on the event loop, and passes
+/// them to a `HistoryWorker` on another thread. Call all methods on the loop's thread.
 final class HistoryService {
   /// Changes are collected for this long, because each step syncs files.
   private static let batchDelay = Duration.milliseconds(500)
   private static let batchBytes = 2 << 20
   private static let pendingBytesMax = 64 << 20
   private static let requestsMax = 64
-  /// Shorter failures are normal during a takeover or an upgrade, and lose nothing.
+  /// How long recording may fail before it is reported as failing. Shorter failures are normal
+  /// during an API server replacement or an upgrade, and lose no data.
   private static let toleratedFailure = Duration.seconds(20)
 
   private let configuration: HistoryConfiguration
@@ -32,9 +33,9 @@ final class HistoryService {
   private var failingSince: Instant?
   private var pending: [HistoryRecorder.Event] = []
   private var pendingBytes = 0
-  /// The watch of `/registry/`, unless its events are being dropped.
+  /// The watch of `/registry/`, and whether its events are being dropped.
   private var watch: (id: StoreWatchID, isDropped: Bool)?
-  /// For each request without a response, whether its client still waits.
+  /// The requests that have no response yet. The value is whether the client is still waiting.
   private var requests: [RequestID: Bool] = [:]
   private var due: Instant?
   private var isStepping = false

@@ -5,7 +5,7 @@ import EventLoop
 import Linux
 import Synchronization
 
-/// A `HistoryRecorder` with its locked directory. `step` blocks, and is for a worker thread.
+/// A `HistoryRecorder` and the lock on its directory. `step` blocks, so call it on a worker thread.
 final class HistoryWorker: Sendable {
   struct Outcome: Sendable {
     let effects: [HistoryRecorder.Effect]
@@ -17,8 +17,8 @@ final class HistoryWorker: Sendable {
   private let lock: FileDescriptor
   private let recorder: Mutex<HistoryRecorder>
 
-  /// Returns nil while another process has the directory, as the previous API server does during a
-  /// takeover.
+  /// Returns nil while another process holds the directory's lock, such as the API server that this
+  /// one is replacing.
   static func open(_ configuration: HistoryConfiguration, loop: EventLoop) throws(Errno)
     -> HistoryWorker?
   {
@@ -26,10 +26,10 @@ final class HistoryWorker: Sendable {
     let lock = try Files.open(configuration.directory, [.read, .directory])
     guard try lock.tryLock() else { return nil }
     var settings = configuration.settings
-    // The store usually needs the same disk.
+    // Use at most a tenth of the disk, because the store usually shares it.
     let share = Int(clamping: try Files.fileSystemSpace(configuration.directory).totalBytes / 10)
     settings.bytesMax = min(settings.bytesMax, max(share, 1 << 20))
-    // Only its blocking calls are used, which need no thread.
+    // Only the blocking methods of `DiskThread` are used, so its thread can be stopped immediately.
     let disk = try DiskThread(root: configuration.directory, loop: loop) { _, _ in }
     disk.close()
     return HistoryWorker(settings, disk: disk, lock: lock)

@@ -62,7 +62,7 @@ enum UnstoredObjectAdmission {
       guard let served = resource.subresources.first(where: { $0.name == requested.subresource }),
         documentSubresources.contains(served.name)
       else { return nil }
-      // The table spells it as `v1/Binding` or `policy/v1/Eviction`.
+      // The resource table writes the kind as `v1/Binding` or `policy/v1/Eviction`.
       let parts = served.kind.split(byte: "/").map(String.init)
       kind = Kind(
         group: parts.count > 2 ? parts[0] : "", version: parts[parts.count - 2],

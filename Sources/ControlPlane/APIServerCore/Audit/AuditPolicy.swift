@@ -29,7 +29,7 @@ public struct AuditPolicy: Equatable, Sendable {
     var omitsManagedFields = false
   }
 
-  /// An empty list matches everything.
+  /// A policy rule. An empty list in any of its fields matches everything.
   private struct Rule: Equatable, Sendable {
     let settings: Settings
     let users: [String]

@@ -135,8 +135,8 @@ struct AuditTrail: Sendable {
     for id in records.keys.sorted() { recordEnd(id, at: time) }
   }
 
-  /// Evaluates the policy for a request that ended before authentication finished. A certificate
-  /// needs no further check.
+  /// Evaluates the policy for a request that ended before authentication finished. The user is
+  /// taken from the client certificate, if any, which is already verified.
   private mutating func evaluatePolicyWithoutUser(_ record: inout RequestRecord, isUnauthorized: Bool) {
     let user = record.event.request.certificate.map { UserInfo($0) } ?? UserInfo(name: "")
     evaluatePolicy(&record, as: user, isUnauthorized: isUnauthorized)

@@ -86,7 +86,7 @@ struct OIDCKeyCache: Sendable {
 
   var nextDue: Instant? {
     guard case .idle = state, let lastFetchStart else { return nil }
-    // Requests with an unknown token wait for the next fetch, so the issuer's delay is limited.
+    // Requests with an unknown token are waiting for the next fetch, so `retryAfter` is capped.
     return lastFetchStart
       + (waiting.isEmpty
         ? Self.interval : max(Self.minFetchInterval, min(retryAfter, .seconds(10))))

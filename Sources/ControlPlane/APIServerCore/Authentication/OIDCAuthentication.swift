@@ -35,7 +35,7 @@ enum OIDCAuthentication {
     if !keys.isEmpty, exchange.shellResponse(to: verification) == nil {
       return .verdict(.callShell(verification))
     }
-    // The issuer may have a new key, also under an old id.
+    // The issuer may have a new key, possibly with the same key ID as an old one.
     let hasRefetched = issuer.lastFetchStart.map { $0 >= exchange.arrived.instant } ?? false
     guard hasRefetched || !issuer.canQueueRequest else { return .verdict(.awaitKeys) }
     let cause = issuer.failure.map { "; failed to fetch the keys: \($0)" } ?? ""

@@ -14,8 +14,8 @@ public struct OIDCSettings: Equatable, Sendable {
   public var keyFile: String?
   public var algorithms = ["RS256"]
   public var usernameClaim = "sub"
-  /// If it is empty, names other than email addresses are prefixed with the issuer and `#`. `-`
-  /// disables the prefix.
+  /// The prefix of user names. If it is empty, names other than email addresses are prefixed with
+  /// the issuer and `#`. The value `-` disables the prefix.
   public var usernamePrefix = ""
   /// The claim that holds the groups. If it is empty, users get no groups from the issuer.
   public var groupsClaim = ""

@@ -22,7 +22,8 @@ enum TokenAuthentication {
       return authenticateServiceAccount(token, audiences, exchange, serving)
     }
     guard case .user(let user, _) = outcome else { return outcome }
-    // Such a token names none of the cluster's audiences, and is valid only for the API servers.
+    // Bootstrap and OIDC tokens name none of the cluster's audiences, and are valid only for the
+    // API servers.
     let common = audiences.filter(serving.settings.audiences.contains(exactly:))
     return common.isEmpty ? .rejected() : .user(user, audiences: common)
   }
@@ -58,7 +59,7 @@ enum TokenAuthentication {
     switch known {
     case .expiring(let claims): return validateClaims(of: claims, audiences, exchange, serving)
     case .secret(let claims):
-      // Such a token names no audience, and is valid only for the API servers.
+      // A token that is stored in a Secret has no audience, and is valid only for the API servers.
       let common = audiences.filter(serving.settings.audiences.contains(exactly:))
       guard !common.isEmpty else { return .rejected() }
       guard isStored(token, claims, in: serving.view) else {
@@ -102,7 +103,7 @@ enum TokenAuthentication {
       return .rejected(reason: "service account token is not valid yet")
     }
     guard referencedObjectsExist(claims, in: serving.view, serving.now) else {
-      // The view may be older than what the token names.
+      // The objects that the token refers to may be newer than the view.
       return exchange.isFresh ? .rejected() : .verdict(.refresh)
     }
     return .user(UserInfo(claims), audiences: common)

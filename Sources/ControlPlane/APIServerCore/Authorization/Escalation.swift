@@ -63,7 +63,9 @@ enum PrivilegeEscalationCheck {
 
   // MARK: - Namespaces
 
-  /// A user who may create PersistentVolumes can already read the data of all namespaces.
+  /// Returns an error message if the user sets a namespace annotation that gives access to another
+  /// namespace's deleted volumes, but may not create PersistentVolumes. A user who may create them
+  /// can already read the data of all namespaces.
   private static func rejectionReason(
     ofNamespace namespace: JSONObject, replacing old: JSONObject?, _ user: UserInfo,
     _ access: RBACIndex

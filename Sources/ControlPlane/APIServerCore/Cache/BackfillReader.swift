@@ -16,7 +16,7 @@ struct BackfillReader: Sendable {
   private(set) var informer = Informer(KeyCollection.registry.prefix)
   /// The latest loaded version of each object, which is usually the old version in its next change.
   private var versions: [ObjectKey: PastChange.Version] = [:]
-  /// Quotas that changed at `end`.
+  /// The ResourceQuotas that changed at revision `end`.
   private let quotas: [StoredObject]
   private var subtrees = SharedSubtrees.forAPIObjects
 

@@ -41,8 +41,9 @@ final class PastChange: Sendable {
       new: change.new.map { Version($0, selectable) })
   }
 
-  /// Creates the last usage update of a quota whose previous version is unknown. Such an update
-  /// does not change the fields that selectors match.
+  /// Creates a change for the last usage update of a quota whose previous version is unknown. The
+  /// quota serves as both versions, because a usage update does not change the fields that
+  /// selectors match.
   convenience init?(charged quota: StoredObject) {
     self.init(ObjectChange(revision: quota.modRevision, old: quota, new: quota))
   }
@@ -64,7 +65,7 @@ struct ChangeWindow: Sendable {
   private let countMax: Int
   private let bytesMax: Int
 
-  /// An unknown count is treated as more than one.
+  /// The value of `evictedQuotaChanges` if the count is unknown, which is treated as more than one.
   private static let quotasUnknown = 2
 
   init(countMax: Int, bytesMax: Int) {

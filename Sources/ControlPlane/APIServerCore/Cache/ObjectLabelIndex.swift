@@ -10,10 +10,11 @@ import ReconcilerKit
 struct ObjectLabelIndex: Sendable {
   /// The maximum number of indexed pairs of kind and label key.
   static let columnCountMax = 32
-  /// A column is evicted only after this age, so that two columns cannot keep evicting each other.
+  /// The minimum age at which a label's index can be evicted, so that two indexes cannot keep
+  /// evicting each other.
   private static let ageMin = Duration.seconds(60)
 
-  /// The oldest column comes first.
+  /// One index for each pair of kind and label key, oldest first.
   private var columns: [LabelIndex] = []
 
   private struct LabelIndex: Sendable {

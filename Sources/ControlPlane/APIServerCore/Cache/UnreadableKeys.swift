@@ -13,7 +13,7 @@ struct UnreadableKey: Sendable {
   let reason: String
 
   init(_ value: KeyValue, _ error: UndecodableObjectError) {
-    // A slice would keep the store's whole response in memory.
+    // Copy the key, because a slice would keep the store's whole response in memory.
     key = Bytes(value.key.array)
     object = if case .object(let object)? = StoreKey(value.key) { object } else { nil }
     modRevision = value.modRevision

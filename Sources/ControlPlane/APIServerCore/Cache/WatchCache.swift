@@ -118,7 +118,7 @@ struct WatchCache: Sendable {
       if let last = initialList?.makePage(found, isLast: true, sharing: subtrees) {
         return .decodeObjects(last)
       }
-      // In the order of the keys, as the store lists them.
+      // These objects are in key order, like the store's list.
       let known = view.objects(in: .registry)
       unreadable = UnreadableKeys()
       return .listed(restartWindow(apply(Informer.changes(found, against: known))))

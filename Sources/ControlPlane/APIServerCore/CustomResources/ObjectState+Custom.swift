@@ -9,7 +9,7 @@ extension ObjectState {
   private static let versionStart = Bytes("{\"apiVersion\":\"")
   private static let uidStart = Bytes("\"uid\":\"")
   private static let revisionStart = Bytes("\"resourceVersion\":\"")
-  /// The last member of the metadata is `"uid":"…"`, with a UUID of 36 characters.
+  /// The length of the last metadata member, `"uid":"…"`, with a UUID of 36 characters.
   private static let uidBytes = 44
 
   /// Checks the first bytes to see whether the value has this version. Returns false for a value
@@ -35,7 +35,8 @@ extension ObjectState {
 
   /// Writes the complete object. List items also have `apiVersion` and `kind`.
   func write(as custom: CustomKindVersion, into buffer: inout ByteBuffer) {
-    // An object that is newer than its definition has its defaults already, so it is copied.
+    // An object that was written after its CRD already has the CRD's defaults, so its stored text
+    // can be copied.
     guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,
       hasVersionPrefix(as: custom), let metadata = StoredObjectJSON(value)?.metadata,
       metadata.count >= Self.uidBytes,

@@ -37,7 +37,8 @@ extension ReadHandler {
       let converted = try conversion.convertedStates(indexes.map { read.states[$0] }, in: shellResponse)
       for (position, state) in zip(indexes, converted) { read.states[position] = state }
     } catch {
-      // A thrown error would be retried with a fresher view.
+      // Respond instead of throwing, because a thrown error would cause a retry with a fresher
+      // view.
       return .respond(error.response)
     }
     return try convertNextBatch(read, &exchange, serving)

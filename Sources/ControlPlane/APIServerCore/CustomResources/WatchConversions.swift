@@ -32,7 +32,8 @@ struct WatchConversions: Sendable {
         let versions = [change.new, change.old].compactMap { $0 }.filter {
           scope.selector.matches(change.key, $0.attributes)
         }
-        // A selector on custom fields needs both versions. Otherwise only one is sent.
+        // A selector on custom fields must be matched against both the old and the new object, so
+        // both are converted. Otherwise only the one that is sent is converted.
         for version in scope.selector.fields.hasCustomFields ? versions[...] : versions.prefix(1) {
           add(ObjectState(change.key, version.value, revision: change.revision))
         }

@@ -28,9 +28,9 @@ public struct DashboardCredentials: Equatable, Sendable {
     return credentials
   }
 
-  /// Returns the request with these credentials instead of its own. A browser that presents a
-  /// client certificate keeps that identity, because pages from pods can load under it without a
-  /// sandbox.
+  /// Returns the request with these credentials instead of its own. A request with a client
+  /// certificate is returned unchanged, because responses proxied from pods are not sandboxed for
+  /// such a browser.
   public func applied(to request: APIRequest) -> APIRequest {
     guard request.certificate == nil else { return request }
     var request = request

@@ -47,7 +47,7 @@ enum APIDiscovery {
 /// A response body with its ETag.
 struct Document: Sendable {
   let body: Bytes
-  /// RFC 9110 §8.8.3
+  /// The ETag (RFC 9110 §8.8.3).
   let tag: Bytes
 
   init(_ json: JSONValue) {

@@ -6,7 +6,7 @@ import Objects
 struct CustomKindSchema {
   let schemas: OpenAPISchemas
 
-  /// `example.e.v1.Sub` is the name of the kind `Sub` in `e.example/v1`.
+  /// Returns a kind's schema name, such as `example.e.v1.Sub` for the kind `Sub` in `e.example/v1`.
   static func schemaName(_ name: String, in kind: Kind) -> String {
     (kind.group.split(byte: ".").reversed() + ["\(kind.version).\(name)"])
       .joined(separator: ".")

@@ -15,8 +15,8 @@ enum OpenAPIV3Handler {
       return makeResponse(root.tag, exchange, isImmutable: false) { root.body }
     }
     let path = parts.dropFirst(2).joined(separator: "/")
-    // Servers of two versions may share an address, so a response to another server's hash must not
-    // be cached under that hash.
+    // API servers of two releases may share an address, so a response is marked as immutable only
+    // if the requested hash matches this server's document.
     let requestedHash = exchange.info.target["hash"]
     if let document = documents[path] {
       return makeResponse(document.tag, exchange, isImmutable: requestedHash == hash(of: document))
@@ -33,7 +33,7 @@ enum OpenAPIV3Handler {
     }
   }
 
-  /// The hash at the end of a document's address, which changes with its content.
+  /// Returns the `hash` parameter of a document's URL, which changes with the document's content.
   private static func hash(of document: Document) -> String {
     document.tag.text.filter { $0 != "\"" && $0 != "-" }
   }

@@ -190,7 +190,8 @@ struct OpenAPIPaths: Sendable {
 
   // MARK: - Names
 
-  /// `core_v1`, `apps_v1`; `certManagerIo_v1` for a custom group.
+  /// The OpenAPI tag of the operations, such as `core_v1` or `apps_v1`, or `certManagerIo_v1` for a
+  /// custom group.
   private var tag: String {
     if customList != nil {
       let words = version.group.split { $0 == "." || $0 == "-" }
@@ -201,7 +202,8 @@ struct OpenAPIPaths: Sendable {
     return group.map { $0 == "." ? "_" : $0 }.map(String.init).joined() + "_\(version.version)"
   }
 
-  /// `listCoreV1NamespacedPod`, as generated clients name their methods.
+  /// Returns an operation ID such as `listCoreV1NamespacedPod`. Generated clients use it as the
+  /// method name.
   private func operationID(
     _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?,
     isAllNamespaces: Bool

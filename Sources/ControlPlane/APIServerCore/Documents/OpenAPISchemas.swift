@@ -14,7 +14,8 @@ struct OpenAPISchemas: Sendable {
 
   // MARK: - Names
 
-  /// `io.k8s.api.core.v1.Container`, as Kubernetes names its definitions.
+  /// Returns the name of a type's definition as in Kubernetes, such as
+  /// `io.k8s.api.core.v1.Container`.
   static func definitionName(_ type: String) -> String {
     switch type.prefix(while: { $0 != "." }) {
     case "meta": "io.k8s.apimachinery.pkg.apis.\(type)"

@@ -5,7 +5,7 @@ import Objects
 /// The steps between authentication and the handler: acquiring a seat and, for expensive work, a
 /// time slice.
 extension APICore {
-  /// A larger body takes long enough to parse that the request needs a time slice.
+  /// The largest request body that is parsed without waiting for a time slice.
   private static let lightBodyBytesMax = 16 << 10
   /// The fixed cost of running a handler.
   private static let handlerCost = 4

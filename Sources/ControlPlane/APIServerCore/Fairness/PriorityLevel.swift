@@ -23,7 +23,8 @@ struct PriorityLevel: Sendable {
     var isExempt = false
     var shares = 30
     var lendablePercent = 0
-    /// If it is nil, the level may borrow all seats that others lend.
+    /// The borrowing limit as a percentage. If it is nil, the level may borrow all seats that other
+    /// levels lend.
     var borrowingPercentMax: Int?
     /// A level without queues rejects a request that finds no seat.
     var queueCount = 0

@@ -16,7 +16,7 @@ struct FairWorkScheduler: Sendable {
   /// The level and flow that a piece of work is charged to.
   struct ChargeTarget: Hashable, Sendable {
     let level: String
-    /// At least 1.
+    /// The level's relative share of time slices, at least 1.
     let weight: Int
     let flow: UInt64
   }

@@ -24,7 +24,7 @@ public struct HistoryRequest: Sendable {
   public let allows: @Sendable (AccessAttributes) -> Bool
   private let target: APIRequestTarget
 
-  /// Returns nil for a path that is not a route.
+  /// Returns nil if the path does not match a `Route`.
   public init?(
     _ target: APIRequestTarget, user: String, view: ClusterView, revision: Int64,
     allows: @escaping @Sendable (AccessAttributes) -> Bool

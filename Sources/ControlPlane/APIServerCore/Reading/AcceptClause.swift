@@ -20,7 +20,7 @@ struct AcceptClause: Equatable, Sendable {
   private static let clausesMax = 64
 
   private static let fieldName: Bytes = "accept"
-  /// The complete header that most clients send.
+  /// The entire Accept header that most clients send.
   private static let onlyJSON: Bytes = "application/json"
   private static let clausesOfJSON = [
     AcceptClause(type: "application", subtype: "json", parameters: [], quality: 1000)

@@ -51,7 +51,8 @@ struct ListOptions: Equatable, Sendable {
     !text.isEmpty && text.utf8.allSatisfy { (0x30...0x39).contains($0) }
   }
 
-  /// meta/internalversion/validation, ValidateListOptions.
+  /// Validates the options like Kubernetes' `ValidateListOptions`
+  /// (meta/internalversion/validation).
   private static func validateQuery(_ target: APIRequestTarget, isWatch: Bool) throws(APIStatus) {
     let match = target["resourceVersionMatch"] ?? ""
     var errors: [FieldError] = []

@@ -38,7 +38,8 @@ enum ListResponseItems: Sendable {
 public struct ListStream: Sendable {
   /// The maximum size of a slice. A list that fits in one is sent as a single response.
   static let sliceBytesMax = 128 << 10
-  /// Also limits the item count, because table rows are expensive for their size.
+  /// The maximum number of items in a slice. It is limited separately, because table rows are
+  /// expensive to build relative to their size.
   static let sliceItemsMax = 128
 
   private var representation: ResponseFormat

@@ -44,7 +44,8 @@ struct ObjectState: Sendable {
     var json = KindVersionConverter.convertForServing(object?.json ?? JSONObject(), as: kind)
     json["kind"] = .string(kind.name)
     json["apiVersion"] = .string(kind.apiVersion)
-    // The requested version may always write fields that the stored version omits.
+    // The requested version may have fields that are always serialized, but that the stored version
+    // omits.
     if kind.apiVersion != key.kind.apiVersion {
       AlwaysSerializedFields.kubernetes.addMissingFields(&json, of: kind)
     }

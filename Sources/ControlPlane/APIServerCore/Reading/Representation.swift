@@ -30,7 +30,7 @@ struct ResponseFormat: Hashable, Sendable {
     }
   }
 
-  /// meta/v1 TableOptions, includeObject.
+  /// The `includeObject` field of meta/v1 TableOptions.
   enum IncludeObjectPolicy: String, Sendable {
     case metadata = "Metadata"
     case full = "Object"

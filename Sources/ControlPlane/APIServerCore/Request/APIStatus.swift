@@ -7,7 +7,7 @@ public import ReconcilerKit
 /// An API error (meta/v1 Status).
 public struct APIStatus: Error, Equatable, Sendable {
   public var code: Int
-  /// meta/v1 StatusReason; empty for none.
+  /// A meta/v1 StatusReason, or empty.
   public var reason: String
   public var message: String
   @IndirectOptional public var details: Details?
@@ -34,7 +34,7 @@ public struct APIStatus: Error, Equatable, Sendable {
   }
 
   public struct Cause: Equatable, Sendable {
-    /// meta/v1 CauseType: `FieldValueInvalid`.
+    /// A meta/v1 CauseType, such as `FieldValueInvalid`.
     public var reason: String
     public var message: String
     public var field: String

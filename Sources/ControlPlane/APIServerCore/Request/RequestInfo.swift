@@ -111,7 +111,8 @@ public final class RequestInfo: Sendable {
     self.verb = verb
   }
 
-  /// Copies the request with the custom resource that a CRD defines, or nil if it no longer does.
+  /// Copies `info` with its resource replaced by a custom resource. `resource` is nil if no CRD
+  /// defines it any longer.
   init(_ info: RequestInfo, resource: Resource?) {
     (verb, target) = (info.verb, info.target)
     self.resource = info.resource.map { ResourceRequest($0, resource: resource) }

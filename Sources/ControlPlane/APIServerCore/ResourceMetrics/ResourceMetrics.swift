@@ -25,7 +25,8 @@ enum ResourceMetrics {
       return .callShell(.usage(agentRequests(of: subjects, in: serving.view)))
     }
     let items = subjects.compactMap { subject in
-      // A node is trusted only for its own pods.
+      // Use only the usage that the pod's own node reports, because a node is not trusted to report
+      // on other pods.
       usage[nodeName(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
     }
     if !isList, items.isEmpty { throw metricsNotFound(kind, requested) }
@@ -54,7 +55,8 @@ enum ResourceMetrics {
     subject.pod?.node ?? subject.meta.name
   }
 
-  /// Leaves out the nodes that are not ready or have no port.
+  /// Returns a usage request for the agent of each subject's node. Skips nodes that are not ready
+  /// or whose agent has no port.
   private static func agentRequests(of subjects: [StoredObject], in view: ClusterView) -> [AgentRequest] {
     Set(subjects.map(nodeName)).sorted().compactMap { name in
       guard let node = view[ObjectKey(.node, name: name)], node.node?.isReady == true,

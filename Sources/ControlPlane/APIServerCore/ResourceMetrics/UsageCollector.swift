@@ -11,14 +11,14 @@ public import Objects
 /// is known to be unresponsive.
 public struct UsageCollector: Core, Sendable {
   public enum Event: CoreEvent, Sendable {
-    /// Gets exactly one `respond` effect.
+    /// A request for usage. It results in exactly one `respond` effect.
     case requested(RequestID, [AgentRequest])
     case fetched(node: String, Outcome)
     case tick
   }
 
   public enum Effect: Hashable, Sendable {
-    /// Gets exactly one `fetched` event.
+    /// Queries an agent. The shell must send exactly one `fetched` event.
     case fetch(AgentRequest)
     /// The usage by node, without the nodes that reported none.
     case respond(RequestID, [String: NodeUsage])
@@ -36,7 +36,7 @@ public struct UsageCollector: Core, Sendable {
   private struct PendingUsageRequest {
     let id: RequestID
     let arrived: Instant
-    /// When one of its agents last responded.
+    /// The time at which an agent that this request waits for last responded.
     var lastProgress: Instant
     var awaited: Set<String> = []
     var usage: [String: NodeUsage] = [:]
@@ -100,8 +100,8 @@ public struct UsageCollector: Core, Sendable {
         enqueue(agent)
       }
     }
-    // Unresponsive agents hold a fetch slot for a long time, so they share half of the slots, least
-    // recently tried first.
+    // Unresponsive agents hold a fetch slot for a long time, so they may use only half of the
+    // slots. The least recently tried agent goes first.
     unresponsive.sort { $0.asked < $1.asked }
     let slotsInUse = pending.count { outcomes[$0]?.outcome == .timedOut }
     for (agent, _) in unresponsive.prefix(max(0, Self.fetchesMax / 2 - slotsInUse)) {

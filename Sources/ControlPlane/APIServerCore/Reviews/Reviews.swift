@@ -71,7 +71,7 @@ enum ReviewType: Hashable, Sendable {
   case selfRules
   case selfUser
   case token
-  /// `serviceaccounts/token`
+  /// A request for the `serviceaccounts/token` subresource.
   case tokenRequest
 
   init?(_ requested: RequestInfo.ResourceRequest) {

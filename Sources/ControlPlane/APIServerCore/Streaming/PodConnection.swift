@@ -8,7 +8,8 @@ import Registry
 enum PodConnectSubresource: String {
   case exec, attach, portforward
 
-  /// The flags of `exec` and `attach`, as clients and as agents name them.
+  /// The query parameter names for the streams of `exec` and `attach`, in client requests and in
+  /// agent requests.
   private static let streamFlags: [(client: String, agent: String)] = [
     ("stdin", "input"), ("stdout", "output"), ("stderr", "error"), ("tty", "tty"),
   ]

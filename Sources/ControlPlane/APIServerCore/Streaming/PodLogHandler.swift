@@ -84,7 +84,7 @@ extension PodLogHandler {
       return time
     }
 
-    /// core validation ValidatePodLogOptions.
+    /// Validates the options like Kubernetes' `ValidatePodLogOptions`.
     private static func validationErrors(
       _ tail: Int64?, _ limit: Int64?, _ seconds: Int64?, hasTime: Bool
     ) -> [FieldError] {

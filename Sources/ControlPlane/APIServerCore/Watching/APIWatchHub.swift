@@ -66,9 +66,10 @@ struct APIWatchHub: Sendable {
   private var pending: [Int] = []
   /// The watches that have many initial objects left, and wait for time slices like lists.
   private var listing: Set<RequestID> = []
-  /// The listing watches that are not yet queued in `TimeSharing`. The owner drains them.
+  /// The watches in `listing` that are not yet queued in `TimeSharing`. `APICore` removes and
+  /// queues them.
   var newlyListing = Deque<RequestID>()
-  /// The number after the last change that was sent to live watches.
+  /// The number of the next change to send to live watches.
   private var nextLiveChange = 0
 
   var count: Int { slots.count }

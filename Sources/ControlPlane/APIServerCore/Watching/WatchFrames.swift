@@ -90,7 +90,8 @@ struct WatchEncoding: Hashable, Sendable {
       object.metadata.resourceVersion = String(revision)
       let definitions = TableDocument(representation, kind).columns
       object.json["columnDefinitions"] = columns ? definitions : .null
-      // Clients look for the annotation in the object of the only row.
+      // Clients look for the bookmark's annotation in the object of the table's only row, so the
+      // table needs one row with empty cells.
       let cells = (definitions.array ?? []).map {
         $0["type"] == "integer" ? JSONValue.number(Int64(0)) : ""
       }

@@ -31,7 +31,8 @@ extension WriteRequest {
     var deletion: CollectionDeletion
     if let inProgress = exchange.deletion {
       deletion = inProgress
-      // An object that remains because of finalizers must not be sent to webhooks again.
+      // Move on to the next object after a commit. An object that remains because of finalizers
+      // must not be sent to webhooks again.
       if case .committed? = exchange.lastResult {
         (deletion.next, exchange.lastResult) = (inProgress.next + 1, nil)
       }

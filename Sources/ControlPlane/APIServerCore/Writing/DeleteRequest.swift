@@ -8,7 +8,8 @@ import ReconcilerKit
 struct DeleteRequest: Equatable, Sendable {
   var isDryRun = false
   var options = DeleteOptions()
-  /// The preconditions.
+  /// The UID that the object must have. This and `resourceVersion` are the preconditions of the
+  /// deletion.
   var uid: String?
   var resourceVersion: String?
 

@@ -35,7 +35,7 @@ enum ObjectAspect: String, Hashable, Sendable {
     }
   }
 
-  /// Returns the write that changes this aspect of the object to `shown`.
+  /// Returns the write that changes this aspect of the object to `submitted`.
   func intent(
     from current: StoredObject, to submitted: JSONObject, _ target: WriteTarget
   ) throws(APIStatus) -> WriteIntent {

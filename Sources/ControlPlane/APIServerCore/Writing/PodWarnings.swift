@@ -32,7 +32,7 @@ struct PodWarnings {
 
   // MARK: - Node labels
 
-  /// pkg/api/node GetNodeLabelDeprecatedMessage.
+  /// The warning for each deprecated node label (pkg/api/node GetNodeLabelDeprecatedMessage).
   private static let deprecatedLabels: [String: String] = [
     "app.kubernetes.io/created-by": "deprecated since v1.19",
     "beta.kubernetes.io/arch": #"deprecated since v1.14; use "kubernetes.io/arch" instead"#,

@@ -157,7 +157,7 @@ struct RequestBodyDecoder {
 
   // MARK: - Fields
 
-  /// `text` is the body if it is JSON.
+  /// Normalizes and validates a decoded object. `text` is the original body if it is JSON.
   private func validated(
     _ object: JSONObject, _ found: DuplicateFields, text: Bytes?
   ) throws(APIStatus) -> DecodedObject {

@@ -46,8 +46,8 @@ struct StrictFieldChecker {
     return fields.errors
   }
 
-  /// Returns the errors of an object without its original text. Kubernetes then encodes the object
-  /// with its members sorted by name.
+  /// Returns the errors of an object whose original text is not available. The errors are ordered
+  /// by member name, because Kubernetes re-encodes such an object with sorted members.
   static func errors(in object: JSONObject, type: TypeSchema) -> [String] {
     errors(
       in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))

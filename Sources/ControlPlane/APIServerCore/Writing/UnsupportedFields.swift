@@ -19,7 +19,8 @@ enum UnsupportedFields {
     "ephemeralContainers[].securityContext",
   ]
 
-  /// `PodWarnings` covers the volume types that Kubernetes has also removed.
+  /// The unsupported fields of a pod spec. `PodWarnings` covers the volume types that Kubernetes
+  /// has also removed.
   private static let pod =
     rows(
       [

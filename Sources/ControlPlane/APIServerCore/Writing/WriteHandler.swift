@@ -83,7 +83,7 @@ enum WriteHandler {
   }
 }
 
-/// One write, decided from one view.
+/// The state for handling one write request against one view of the cluster.
 struct WriteRequest {
   let target: WriteTarget
   let representation: ResponseFormat

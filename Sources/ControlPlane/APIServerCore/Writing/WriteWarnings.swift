@@ -58,7 +58,8 @@ public enum WriteWarnings {
       owner = "Pod names and hostnames"
     default: return []
     }
-    // A generated name only adds letters and digits.
+    // The suffix of a generated name has only letters and digits, so it cannot make the name
+    // invalid.
     let name = object.metadata.name
     let violations = name.isEmpty ? [] : NameSyntax.validateDNSLabel(name)
     guard !violations.isEmpty else { return [] }

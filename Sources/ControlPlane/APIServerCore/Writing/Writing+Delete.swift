@@ -34,7 +34,8 @@ extension WriteRequest {
     }
   }
 
-  /// Names the kind where other conflicts name the resource, as Kubernetes does.
+  /// Returns a 409 whose message names the kind instead of the resource, as Kubernetes does for a
+  /// failed delete precondition.
   private func conflictError(_ reason: String) -> APIStatus {
     let kind = target.kind
     let name = kind.group.isEmpty ? kind.name : "\(kind.name).\(kind.group)"

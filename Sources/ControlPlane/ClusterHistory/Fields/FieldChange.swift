@@ -10,7 +10,8 @@ public struct FieldChange: Hashable, Sendable {
   let old: JSONValue?
   let new: JSONValue?
 
-  /// These name the object or repeat its other fields.
+  /// The fields that are not reported as changes, because they identify the object or duplicate its
+  /// other fields.
   private static let omitted: Set = [
     "apiVersion", "kind", "metadata.creationTimestamp", "metadata.name", "metadata.namespace",
     "metadata.uid", #"metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]"#,

@@ -27,7 +27,8 @@ struct FieldReversal {
   ) -> JSONValue? {
     if after == before || current == before { return current }
     if current == after { return before }
-    // Part of a removed value, or of an added list element, would not be valid alone.
+    // A removed value or an added list element is reverted as a whole, because a part of it would
+    // not be valid alone.
     let isDivisible = current != nil && (before != nil || !path.hasSuffix(bytes: "]"))
     guard isDivisible || after == nil,
       let fields = AlignedFields([before, after, current], at: path)

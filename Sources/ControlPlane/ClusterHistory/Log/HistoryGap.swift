@@ -57,7 +57,8 @@ struct HistoryGap: Hashable, Sendable {
 }
 
 extension [HistoryGap] {
-  /// Returns the gaps of a history that begins with `horizon`.
+  /// Returns `horizon`, the gap at the start of the history, followed by the gaps that end after
+  /// it.
   func starting(with horizon: HistoryGap) -> [HistoryGap] {
     [horizon] + filter { $0.through > horizon.through }
   }

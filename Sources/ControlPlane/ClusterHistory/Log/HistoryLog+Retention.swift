@@ -22,13 +22,15 @@ extension HistoryLog {
     try compact()
   }
 
-  /// Returns the records that are not needed to know the state after an entry.
+  /// Returns the records that can be removed when `entry` expires: the version that it replaced,
+  /// and the entry itself if it is a removal.
   private func unneededEntries(after entry: Entry) -> [Entry] {
     let replaced = index.previous(entry).flatMap { $0.operation == .remove ? nil : $0 }
     return [replaced, entry.operation == .remove ? entry : nil].compactMap(\.self)
   }
 
-  /// Returns, by namespace, the entries to expire so that the largest namespaces become equal.
+  /// Returns, by namespace, the oldest entries to expire to free `excess` bytes. The largest
+  /// namespaces are reduced to the same size.
   private func oldestEntries(after revision: Int64, freeing excess: Int) -> [String: [Entry]] {
     let scopes = index.objects.map { object -> String in
       if case .object(let key)? = StoreKey(object.key) { key.scope } else { "" }
@@ -37,7 +39,7 @@ extension HistoryLog {
       grouping: index.entries(after: revision, through: .max).filter { !unneededEntries(after: $0).isEmpty }
     ) { scopes[Int($0.object)] }
     let sizes = candidates.mapValues { Self.totalBytes(of: $0.flatMap(unneededEntries)) }
-    // The largest size limit at which the namespaces above it free `excess` bytes in total.
+    // `level` becomes the largest per-namespace size limit that frees `excess` bytes in total.
     var (level, total) = (0, 0)
     for (rank, size) in sizes.values.sorted(by: >).enumerated() {
       total += size
@@ -53,7 +55,7 @@ extension HistoryLog {
     }
   }
 
-  /// Returns the gap with which the history begins once an entry has expired.
+  /// Returns the gap at the start of the history after the entries up to `last` have expired.
   private func initialGap(at last: Entry) -> HistoryGap {
     let gap = manifest.commonGaps.first { $0.containsRevision(last.revision) }
     return HistoryGap(
@@ -65,7 +67,8 @@ extension HistoryLog {
     entries.reduce(0) { $0 + Int($1.location.length) }
   }
 
-  /// Removes the versions of these objects that had been replaced when they were purged.
+  /// Removes all versions of each purged object that are older than the version that was current at
+  /// the purge.
   mutating func purge(_ purges: some Sequence<PurgeRequest>) throws(HistoryError) {
     let purged = purges.filter { $0.revision <= manifest.revision }.flatMap { purge in
       index.versions(from: index.entry(of: purge.key, at: firstKnownRevision(of: purge))).dropFirst()
@@ -75,8 +78,8 @@ extension HistoryLog {
     try compact()
   }
 
-  /// Returns the first revision at which a purged object's state is known. In a gap, it is unknown
-  /// which version was the current one.
+  /// Returns the revision from which a purged object's versions are kept. For a purge within a gap,
+  /// this is the end of the gap, because the version that was current at the purge is unknown.
   func firstKnownRevision(of purge: PurgeRequest) -> Int64 {
     manifest.commonGaps.first { $0.cause == .missed && $0.containsRevision(purge.revision) }?.through
       ?? purge.revision

@@ -128,7 +128,7 @@ struct HistoryLog {
     if hasOtherFiles { try removeUnusedFiles() }
   }
 
-  /// Replaces the segments that have bytes which are not in the index.
+  /// Rewrites the segments that contain data that the index no longer refers to.
   mutating func compact() throws(HistoryError) {
     try flush()
     var positions: [UInt32: [Int32]] = [:]

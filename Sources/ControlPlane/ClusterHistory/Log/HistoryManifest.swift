@@ -18,15 +18,16 @@ struct HistoryManifest: Equatable, Sendable {
   var keyName: String
   /// Every change up to this revision is either recorded or in a gap. A new store has revision 1.
   var revision: Int64
-  /// A time at which the store had no later change.
+  /// A time at which the store had no change after `revision`.
   var time: WallTime
   /// The union of all namespaces' gaps, in ascending order and without overlaps. Other API servers
-  /// and earlier releases know only these.
+  /// and earlier releases use only these gaps, not the per-namespace ones.
   var gaps: [HistoryGap]
   /// The first gap of each namespace whose changes have expired earlier than those of others. The
   /// name is empty for cluster-scoped objects.
   private(set) var horizons: [String: HistoryGap] = [:]
-  /// While there are horizons, the gaps of all namespaces that lie within the first of `gaps`.
+  /// The gaps that are common to all namespaces and lie within the first element of `gaps`. Used
+  /// only while `horizons` is not empty.
   private var earlierGaps: [HistoryGap] = []
   var segments: [Segment]
 

@@ -49,7 +49,7 @@ extension HistoryReader {
       changed[index.key(of: entry)] = key(of: entry)
     }
     let items = try changed.sorted { $0.key < $1.key }.compactMap { bytes, key -> JSONValue? in
-      // The earlier state of a purged object is unknown.
+      // Skip an object whose earlier state is unknown because it was purged.
       if purges[bytes].map(log.firstKnownRevision) ?? 0 > min(from, to) { return nil }
       let (old, new) = (version(of: bytes, at: from), version(of: bytes, at: to))
       let fields = FieldChange.all(from: try old.map(declaredFields), to: try new.map(declaredFields))
@@ -86,7 +86,8 @@ extension HistoryReader {
     let items = fields.map { field -> JSONValue in
       var json = JSONObject()
       (json["path"], json["value"]) = (.string(field.path), field.json(of: key.kind)["to"])
-      // The oldest version that is left did not necessarily set its fields.
+      // The oldest retained version is credited with a field only if it created the object.
+      // Otherwise an expired version may have set the field.
       if let author = authors[field] ?? (entry.operation == .create ? entry : nil) {
         addAttribution(&json, to: author)
       }

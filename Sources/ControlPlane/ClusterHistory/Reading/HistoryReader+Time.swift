@@ -11,10 +11,12 @@ extension HistoryReader {
     return number
   }
 
-  /// Returns the revision that was current at a point. In a gap, it is the one before the gap.
+  /// Returns the revision that was current at the point in time that a parameter specifies. For a
+  /// point within a gap, returns the last revision before the gap.
   func revisionParameter(_ parameter: String) throws -> Int64? { try resolveRevisionAndGap(parameter)?.revision }
 
-  /// Returns the revision of a point. Throws 410 if the state at that point is unknown.
+  /// Returns the revision at the point in time that a parameter specifies. Throws 410 if the state
+  /// at that point is unknown.
   func knownRevisionParameter(_ parameter: String) throws -> Int64? {
     guard let (revision, gap) = try resolveRevisionAndGap(parameter) else { return nil }
     guard let gap else { return revision }

@@ -47,7 +47,8 @@ final class HistoryReader {
     }
   }
 
-  /// A kind whose definition was deleted is found as `PLURAL.GROUP`.
+  /// Resolves a resource name to a kind. A kind whose CRD was deleted can be named as
+  /// `PLURAL.GROUP`.
   private static func kind(named text: String, _ request: HistoryRequest, _ index: HistoryIndex)
     throws -> Kind
   {
@@ -86,7 +87,8 @@ final class HistoryReader {
     return key
   }
 
-  /// A namespace selects its Namespace object too.
+  /// Whether the request selects the entry's object. Selecting a namespace also selects its
+  /// Namespace object.
   func isSelected(_ entry: Entry) -> Bool {
     guard let key = key(of: entry) else { return false }
     if let named { return key == named }
@@ -99,12 +101,14 @@ final class HistoryReader {
     let subject = isByName ? key : ObjectKey(key.kind, namespace: key.namespace, name: "")
     let first = firstReadable[subject] ?? firstReadableRevision(subject)
     firstReadable[subject] = first
-    // A list can find an object missing long after its namespace was deleted.
+    // A removal that was detected by a list may be recorded long after the namespace was deleted,
+    // so use the revision of the previous entry.
     let isMissing = entry.isObserved && entry.operation == .remove
     return ((isMissing ? index.previous(entry) : nil) ?? entry).revision >= first
   }
 
-  /// A RoleBinding gives no access to an earlier namespace of the same name.
+  /// Returns the first revision from which the user may read the object's history. A RoleBinding
+  /// gives no access to an earlier namespace with the same name.
   private func firstReadableRevision(_ key: ObjectKey) -> Int64 {
     let verb = key.name.isEmpty ? "list" : "get"
     if request.allows(AccessAttributes(verb, key.kind, in: nil, name: key.name)) { return 0 }
@@ -124,7 +128,8 @@ final class HistoryReader {
     AccessAttributes(verb, key.kind, in: key.scope, name: key.name)
   }
 
-  /// Purging hides what a user did, so it has its own verb.
+  /// Returns the key of the object to purge. Purging requires its own RBAC verb, because it hides
+  /// what a user did.
   func keyToPurge() throws -> Bytes {
     let (key, last) = try namedObject()
     try request.requirePermission(AccessAttributes("purge", key.kind, in: nil, name: key.name))
@@ -152,7 +157,8 @@ final class HistoryReader {
     return previous.operation != .remove && mayRead(previous) ? previous : nil
   }
 
-  /// Whether an entry represents a change. An entry from a list does so only after an unfilled gap.
+  /// Whether an entry represents a change. An entry that was recorded from a list counts only if it
+  /// is at the end of a gap that has not been filled.
   func isChange(_ entry: Entry) -> Bool {
     !entry.isObserved
       || !isStatusUpdate(entry)

@@ -60,7 +60,8 @@ enum DeclaredContent {
     collection == jobs || WorkloadStatus.collections.contains(collection)
   }
 
-  /// Whether a Job or a pod has finished. An undo must know that, so it is recorded too.
+  /// Whether a Job or a pod has finished. This is recorded although it is part of the status,
+  /// because an undo needs it.
   static func isFinished(_ object: JSONObject, in collection: Bytes) -> Bool {
     if collection == pods {
       return ["Succeeded", "Failed"].contains(CoreV1.Pod(object).status.phase)

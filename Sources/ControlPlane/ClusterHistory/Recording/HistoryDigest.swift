@@ -26,8 +26,9 @@ struct HistoryDigest {
     recordedStatus = statusHasher.finalize()
   }
 
-  /// Hashes a stored value without its managed fields, and without its status unless it has pods.
-  /// The status of a custom resource without that subresource still changes its generation.
+  /// Hashes a stored value without its managed fields. The status is included only for pods and
+  /// workloads. A status update of a custom resource without a status subresource is still
+  /// detected, because it changes the generation.
   static func contentHash(of value: Bytes, in collection: Bytes) -> Int {
     let (bytes, needsStatus) = (value.array, DeclaredContent.hasPods(collection))
     var hasher = Hasher()

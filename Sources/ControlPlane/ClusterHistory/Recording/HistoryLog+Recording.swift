@@ -29,7 +29,8 @@ extension HistoryLog {
     }
   }
 
-  /// Completes a list that had these keys, and records the gap before it.
+  /// Finishes a list that returned these keys: records all other objects as removed, and records
+  /// the gap before the list.
   mutating func finishList(of keys: Set<Bytes>, at revision: Int64, now: WallTime)
     throws(HistoryError)
   {
@@ -67,7 +68,8 @@ extension HistoryLog {
       let (text, cached) = (
         HistoryDigest.contentHash(of: value, in: collection), known.flatMap { index[digestOf: $0] }
       )
-      // An undo restores the field managers in a separate write, which the next undo needs.
+      // Do not skip an undo's write that changes only the field managers, because a later undo
+      // needs them.
       let isByUndo = UndoTag.parse(WriteOrigin(decoding: change.origin).client) != nil
       if cached?.text == text, !isByUndo { return }
       let object = DeclaredContent.object(in: value)

@@ -39,10 +39,12 @@ public struct HistoryRecorder {
     case copying
   }
 
-  /// The numbers of calls and watches start here, so that a store client can be shared.
+  /// The first ID for the recorder's store calls and watches. It is high so that the recorder can
+  /// share a store client without ID collisions.
   public static let firstNumber: UInt64 = 1 << 63
-  /// Other keys advance the store's revision too. Without progress, a restart after a quiet period
-  /// would find its revision compacted, and report a gap.
+  /// The interval between watch progress requests. Keys outside `/registry/` also advance the
+  /// store's revision, so without progress a restart after an idle period would find its revision
+  /// compacted and report a gap.
   private static let progressInterval = Duration.seconds(30)
   private static let retryDelays = Backoff(first: .milliseconds(200), longest: .seconds(10))
 
@@ -140,7 +142,8 @@ public struct HistoryRecorder {
   }
 
   private mutating func expireOldRecords() throws(HistoryError) {
-    // The current versions alone can exceed the limit.
+    // The current versions never expire and can alone exceed the limit, so also require some growth
+    // since the last expiry.
     let isFull = bytesUsed > max(settings.bytesMax, bytesAfterExpiry / 8 * 9)
     guard isFull || expiryDue <= now.instant else { return }
     let oldest = WallTime(milliseconds: now.wall.milliseconds - settings.retention.milliseconds)
@@ -191,7 +194,8 @@ public struct HistoryRecorder {
     case .events(let revision, let events):
       for event in events { try log?.record(event, now: now.wall) }
       if revision > log?.manifest.revision ?? 0 { log?.manifest.revision = revision }
-      // A later gap then does not include the quiet time before it. Each update costs a commit.
+      // Advance the time while idle, so that a later gap does not include the idle period. This is
+      // done only every five minutes, because each update costs a commit.
       if events.isEmpty, let time = log?.manifest.time,
         time.adding(seconds: 300) < progressRequested
       {

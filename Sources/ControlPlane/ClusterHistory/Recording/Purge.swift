@@ -7,7 +7,7 @@ struct PurgeRequest: Sendable {
   /// The object's key.
   let key: Bytes
   let revision: Int64
-  /// A clause that states who purged the history, and when.
+  /// Text for messages that states who purged the history, and when.
   let message: String
 
   private static let prefix: Bytes = "/history/purges"

@@ -34,7 +34,7 @@ extension HistoryRecorder {
       performInformerAction(shared.informer.handle(result, now: now.instant, random: &random))
     case .completed(let id, let result) where id == shared.creationCall:
       if case .txn = result { return }
-      // The informer lists again after a delay, and that repeats the creation.
+      // Restart the informer. It lists again after a delay, which retries creating the key.
       if let watch = shared.informer.watch { effects.append(.store(.cancelWatch(watch))) }
       _ = shared.informer.handle(.ended(.stopped), now: now.instant, random: &random)
       handleFailure(result.failureReason)

@@ -20,10 +20,12 @@ public struct UndoPlan: Equatable, Sendable {
   public internal(set) var problems: [String] = []
   /// The objects whose deletion must finish first.
   public internal(set) var terminating: [String] = []
-  /// Messages about workloads and claims that are not as ready as they were before the changes.
-  /// Nil from an API server of an earlier release, which checks neither this nor deleted volumes.
+  /// Messages about workloads and claims that are less ready than before the changes. Nil if the
+  /// plan comes from an API server of an earlier release, which checks neither readiness nor
+  /// deleted volumes.
   public internal(set) var unready: [String]?
-  /// The paths of the claims that get the data of a deleted volume, for earlier clients.
+  /// The API paths of the claims that receive the data of a deleted volume. Only clients of earlier
+  /// releases use this.
   var recovering: [String] = []
   /// The predicted effects, if the request has `forecast=true`.
   var forecast = JSONValue.null

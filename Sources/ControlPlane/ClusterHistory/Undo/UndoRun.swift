@@ -36,12 +36,13 @@ public struct UndoRun: Sendable {
   private let approved: UndoPlan
   private let options: Options
   private var plan: UndoPlan
-  /// How often each request may still be sent. Nothing is written that the preview did not show,
-  /// and a write is not repeated if a webhook changes it.
+  /// The number of times that each request may still be sent. This ensures that only writes shown
+  /// in the preview are made, and that a write is not repeated if a webhook changes it.
   private var allowed: [Request: Int] = [:]
   /// The steps of the current plan that are left. The first one has been sent.
   private var queue: ArraySlice<UndoStep> = []
-  /// The failures of the current plan's steps, and whether waiting can help with any of them.
+  /// The failures of the current plan's steps. `isTemporary` is true if a later retry may fix any
+  /// of them.
   private var failures: [String] = []
   private var isTemporary = false
   private var outdated: Set<String> = []
@@ -59,7 +60,8 @@ public struct UndoRun: Sendable {
     )
     for step in approved.steps + approved.deferred {
       allowed[Request(path: step.path, action: step.action), default: 0] += 1
-      // A controller can create the object first, such as the default service account.
+      // Also allow an update, because a controller may create the object first, as it does the
+      // default service account.
       if step.action == .create {
         allowed[Request(path: step.path, action: .update)] = 1
       }
@@ -78,7 +80,8 @@ public struct UndoRun: Sendable {
     case (.failed(let status, let message), let step?):
       failures.append("\(step.title): \(message)")
       isTemporary = isTemporary || Self.isTemporary(status)
-      // Replanning immediately preserves the order: pods must get the restored service account.
+      // Request a new plan immediately, so that the steps stay in order. For example, a service
+      // account must be restored before its pods.
       let isOutdated = status == 409 && outdated.insert(step.path).inserted
       if isOutdated || status == nil || step.isPrerequisite, !queue.isEmpty {
         failures.append("the objects after it; run the command again to continue")

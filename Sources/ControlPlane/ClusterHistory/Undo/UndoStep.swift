@@ -13,7 +13,8 @@ public struct UndoStep: Equatable, Sendable {
   public let body: JSONValue
   /// The field managers to restore afterwards. Otherwise the next server-side apply would conflict.
   public let managedFields: JSONValue?
-  /// The object as kubectl prints it, and its plural with the group.
+  /// The object's name as kubectl prints it, such as `deployment.apps/web`. `resource` is its
+  /// plural name with the group.
   let reference: String
   let resource: String
   let namespace: String
@@ -21,7 +22,7 @@ public struct UndoStep: Equatable, Sendable {
   /// The changed fields, as the history lists them.
   let fields: [JSONValue]
 
-  /// The object as the arguments of a command.
+  /// The command-line arguments that identify the object, such as `deployment.apps/web -n shop`.
   public var title: String { reference + (namespace.isEmpty ? "" : " -n \(namespace)") }
 
   /// Whether later objects would fail without this one, or start with the wrong data or template.

@@ -12,7 +12,7 @@ struct CalendarDay {
     CivilTime(WallTime(milliseconds: 0).adding(seconds: number * Self.seconds))
   }
 
-  /// 0 is Sunday. Day 0 was a Thursday.
+  /// The day of the week, where 0 is Sunday. 1970-01-01 was a Thursday.
   var weekday: Int64 { (number % 7 + 7 + 4) % 7 }
 
   /// Finds the first day of a month. Month 13 is the next year's January.

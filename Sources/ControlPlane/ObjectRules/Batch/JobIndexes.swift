@@ -59,7 +59,8 @@ public struct JobIndexes: Equatable, Sendable {
 
   public func union(_ other: JobIndexes) -> JobIndexes { adding(ranges: other.ranges) }
 
-  /// Adds indexes in any order. Each must be below some completion count.
+  /// Returns the set with these indexes added, which may be in any order. Each must be a valid
+  /// completion index.
   public func adding(_ indexes: [Int64]) -> JobIndexes {
     adding(ranges: indexes.map { $0..<$0 + 1 })
   }

@@ -44,9 +44,9 @@ public struct CertificateRequestNames: Hashable, Sendable {
   private static let supportedAttributes: Set<UInt8> = [3, 5, 6, 7, 8, 9, 10, 11, 17]
   /// UTF8String, NumericString, PrintableString, TeletexString and IA5String.
   private static let textTags: Set<UInt8> = [0x0C, 0x12, 0x13, 0x14, 0x16]
-  /// 1.2.840.113549.1.9.14
+  /// The object identifier 1.2.840.113549.1.9.14.
   private static let extensionRequest: [UInt8] = [42, 134, 72, 134, 247, 13, 1, 9, 14]
-  /// 2.5.29.17
+  /// The object identifier 2.5.29.17.
   private static let subjectAltName: [UInt8] = [85, 29, 17]
 
   /// Parses the first request in a PEM text. Fails if there is none or it is malformed.

@@ -45,7 +45,7 @@ enum ClusterDefaults {
     }
   }
 
-  /// SetDefaults_LimitRangeItem.
+  /// Sets the defaults of a LimitRange, like Kubernetes' `SetDefaults_LimitRangeItem`.
   static func defaultLimitRange(_ object: inout JSONObject) {
     object[as: CoreV1.LimitRange.self].editEach(of: \.spec.limits) { item in
       for field in ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] {

@@ -58,7 +58,8 @@ public enum Defaults {
     object.metadata.labels[label] = name
   }
 
-  /// Makes `podCIDR` the first of `podCIDRs`. If they differ, `podCIDR` applies.
+  /// Makes `podCIDR` equal to the first of `podCIDRs`. If both are set and differ, `podCIDR` takes
+  /// precedence.
   static func syncPodCIDRs(of node: inout CoreV1.Node) {
     let (network, first) = (node.spec.podCIDR, node.spec.podCIDRs.first ?? "")
     guard network != first else { return }

@@ -73,7 +73,8 @@ enum PodDefaults {
     if spec != pod.spec { pod.spec = spec }
   }
 
-  /// A pod with its own limits requests what its containers request, or else its limits.
+  /// Defaults the pod-level requests of a pod that has pod-level limits: to the sum of its
+  /// containers' requests, or else to its limits.
   private static func setPodRequests(_ spec: inout CoreV1.PodSpec) {
     guard var resources = spec.resources, case let limits = resources.limits, !limits.isEmpty
     else { return }

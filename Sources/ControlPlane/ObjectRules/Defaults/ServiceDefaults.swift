@@ -24,8 +24,8 @@ enum ServiceDefaults {
     fillClusterIPs(of: &object[as: CoreV1.Service.self].spec, allocated: [])
   }
 
-  /// Fills `clusterIPs` for a client that knows only `clusterIP`. This is not a default, because an
-  /// update that omits the list must not lose the second address.
+  /// Fills `clusterIPs` for a client that sets only `clusterIP`. This is separate from defaulting,
+  /// because an update that omits the list must not lose the second address.
   private static func fillClusterIPs(of spec: inout Spec, allocated: [String]) {
     guard !spec.clusterIP.isEmpty, spec.clusterIPs.isEmpty else { return }
     spec.clusterIPs = allocated.first == spec.clusterIP ? allocated : [spec.clusterIP]
@@ -62,7 +62,8 @@ enum ServiceDefaults {
     updateAddresses(of: &service.spec, before)
     preserveNodePorts(of: &service.spec, before)
     dropUnusedFields(of: &service.spec, before)
-    // Otherwise the proxies would serve the old addresses again if the type is changed back.
+    // Clear the load balancer status. Otherwise the proxies would serve the old addresses again if
+    // the type is changed back.
     if service.spec.type != "LoadBalancer", !service.status.loadBalancer.isEmpty {
       service.status.loadBalancer = .empty
     }

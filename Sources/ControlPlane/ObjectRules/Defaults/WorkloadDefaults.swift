@@ -106,7 +106,8 @@ extension Defaults {
   static func defaultStatefulSet(_ object: inout JSONObject) {
     let strategy = AppsV1.StatefulSet(object).spec.updateStrategy
     ConstantDefaults.statefulSet.apply(to: &object)
-    // Unlike other workloads, a StatefulSet with an explicit type gets no `rollingUpdate`.
+    // Unlike other workloads, a StatefulSet with an explicit strategy type gets no default
+    // `rollingUpdate`.
     if strategy.type.isEmpty || strategy.rollingUpdate != nil {
       defaultRollingUpdate("updateStrategy", of: &object, ConstantDefaults.statefulSetRolling)
     }

@@ -18,7 +18,8 @@ public struct NginxAnnotations {
   public private(set) var rewriteTarget: String?
   public private(set) var usesPatterns = false
   public private(set) var redirectsWWW = false
-  /// Whether the Ingress adds to another one, whose access restrictions it would inherit.
+  /// Whether this is a canary Ingress. In ingress-nginx, a canary inherits the access restrictions
+  /// of the main Ingress.
   public private(set) var isCanary = false
   public private(set) var logsAccess: Bool?
   /// The errors in security settings. An Ingress that has any is not served.
@@ -71,7 +72,8 @@ public struct NginxAnnotations {
 
   private mutating func readExternalAuth(_ spec: NetworkingV1.IngressSpec) -> RouteFilter? {
     guard let url = reader.readURLTemplate("auth-url") else { return nil }
-    // With a wildcard, the client could choose the server that authenticates it.
+    // With a wildcard host, `$host` in the URL would let the client choose the server that
+    // authenticates it.
     let hasFixedHosts =
       spec.defaultBackend == nil && !spec.rules.map(\.host).contains(where: HostScope.isPattern)
     authServer = reader.readValue(
@@ -110,7 +112,7 @@ public struct NginxAnnotations {
     let verifies = reader.readBool("proxy-ssl-verify") == true
     backendTLS = reader.readSecretReference("proxy-ssl-secret", in: namespace).map { ($0, verifies) }
     serverName = reader.readText("proxy-ssl-name", "a host name", where: IngressRoute.isValidHost)
-    // The server name is always sent.
+    // This annotation is accepted but has no effect, because the server name (SNI) is always sent.
     _ = reader.readBool("proxy-ssl-server-name")
     if verifies, backendTLS == nil || ![.https, .h2].contains(backendScheme) {
       reader.errors.append(
@@ -140,7 +142,7 @@ public struct NginxAnnotations {
       ("allow-credentials", reader.readBool("cors-allow-credentials") == false ? nil : "true"),
       ("max-age", String(reader.readInteger("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)),
     ]
-    // The defaults allow more than the invalid value was meant to.
+    // Do not fall back to the defaults, which could allow more than the invalid value was meant to.
     guard reader.errors.count == errorCount else { return nil }
     return .cors(
       origins: origins ?? ["*"],

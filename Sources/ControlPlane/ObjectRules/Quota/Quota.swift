@@ -135,7 +135,8 @@ struct Quota {
       sums.add(usage(of: kind, in: view))
       let unreadable = view.unreadableObjects(kind, in: object.objectKey?.namespace)
       guard !unreadable.isEmpty else { continue }
-      // Unreadable objects are counted. Their other usage is unknown, so none is released.
+      // Unreadable objects are included in object counts. Their usage of other resources is
+      // unknown, so the recorded usage of those resources is not lowered.
       let each = QuotaUsage.usage(JSONObject(), kind)
       for _ in unreadable { sums.add(each) }
       sums.formMaximum(to: used.filtered { each[$0] == nil && QuotaUsage.canUse(kind, $0) })

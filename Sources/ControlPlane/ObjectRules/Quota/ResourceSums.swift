@@ -109,7 +109,8 @@ struct PodResourceTotals {
         sum.add(amounts)
         sidecars.add(amounts)
       } else {
-        // For any other resource, the total already covers the sidecars.
+        // Consider only the resources that this init container uses. For the others, `sum` already
+        // includes the sidecars.
         var during = ResourceSums()
         for name in amounts.names { during[name] = sidecars[name] }
         during.add(amounts)

@@ -94,7 +94,7 @@ public struct AddressLiteral: Sendable {
     return value
   }
 
-  /// RFC 4291 section 2.2.
+  /// Parses an IPv6 address (RFC 4291 section 2.2).
   static func parseIPv6(_ text: Substring.UTF8View) -> [UInt8]? {
     let colon = UInt8(ascii: ":")
     var bytes: [UInt8] = []

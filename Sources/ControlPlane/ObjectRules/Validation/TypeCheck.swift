@@ -6,7 +6,8 @@ public import ReconcilerKit
 /// Unknown fields are ignored here. Missing fields and enum values are left to validation.
 public enum TypeCheck {
   public static func check(_ object: JSONObject, of kind: Kind) throws(Rejection) {
-    // Validation checks everything but the metadata against a custom kind's schema.
+    // For a custom kind, check only the metadata. The rest is validated later against the kind's
+    // schema.
     let object = kind.isCustom ? object["metadata"]?.object ?? JSONObject() : object
     let schema = Schema.kubernetes
     guard let type = kind.isCustom ? schema.type("meta.v1.ObjectMeta") : schema.type(of: kind)

@@ -71,7 +71,8 @@ extension Validator {
 
   // MARK: - Status
 
-  /// ValidateLoadBalancerStatus and ValidateIngressLoadBalancerStatus.
+  /// Validates a load balancer status, like Kubernetes' `ValidateLoadBalancerStatus` and
+  /// `ValidateIngressLoadBalancerStatus`.
   mutating func validateLoadBalancerStatus(_ status: JSONObject) {
     within("loadBalancer") { validator in
       validator.forEach("ingress", CoreV1.ServiceStatus(status).loadBalancer.ingress) {

@@ -10,8 +10,8 @@ extension Validator {
     within("spec") { $0.validateJobSpec(spec) }
   }
 
-  /// The pods of an Indexed Job have its name and their index as their hostname, which must be a
-  /// DNS label.
+  /// Validates the name of a new Indexed Job. Its pods' hostnames are `<job name>-<index>`, which
+  /// must be a DNS label.
   mutating func validateNewJob(_ object: JSONObject) {
     let job = BatchV1.Job(object)
     guard job.spec.completionMode == "Indexed", let completions = job.spec.completions,

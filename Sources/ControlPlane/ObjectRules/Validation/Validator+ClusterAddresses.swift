@@ -82,7 +82,7 @@ public struct ServiceSpecFields {
 
   public var type: String { fields.type }
   public var ports: [JSONValue] { json["ports"]?.array ?? [] }
-  /// `clusterIPs`
+  /// The addresses in `clusterIPs`.
   public var addresses: [String] { fields.clusterIPs }
   public var families: [String] { fields.ipFamilies }
 

@@ -124,8 +124,8 @@ extension Validator {
     }
   }
 
-  /// Returns a StatefulSet's template with a volume for each claim template, and without the names
-  /// that the controller replaces.
+  /// Returns a StatefulSet's pod template with a volume for each claim template, and without
+  /// `hostname` and `subdomain`, which the controller sets.
   private static func templateWithClaims(of spec: AppsV1.StatefulSetSpec) -> CoreV1.PodTemplateSpec
   {
     var template = spec.template

@@ -119,7 +119,8 @@ extension Validator {
     }
   }
 
-  /// Objects may still be stored in each of these versions, so the definition has to keep them all.
+  /// Validates `status.storedVersions`. The CRD must keep all of these versions, because objects
+  /// may still be stored in them.
   private mutating func validateStoredVersions(of object: JSONObject, _ versions: [JSONObject]) {
     let status = object["status"]?.object ?? JSONObject()
     let stored = (status["storedVersions"]?.array ?? []).compactMap(\.string)

@@ -56,7 +56,8 @@ extension Validator {
     let shared = ["schema", "subresources", "additionalPrinterColumns", "selectableFields"].filter {
       field in versions.dropFirst().allSatisfy { $0[field] == versions[0][field] }
     }
-    // Selectable fields are validated against a schema, so they are shared only if it is.
+    // Selectable fields are validated against a schema, so they count as shared only if the schema
+    // is shared too.
     return shared.filter { $0 != "selectableFields" || shared.contains("schema") }
   }
 

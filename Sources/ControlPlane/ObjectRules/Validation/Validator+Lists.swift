@@ -1,7 +1,7 @@
 import JSON
 import Objects
 
-/// Checks that several kinds share.
+/// Validation helpers that are shared by several kinds.
 extension Validator {
   /// Returns whether the list is short enough.
   @discardableResult

@@ -82,7 +82,7 @@ extension Validator {
       "ShareProcessNamespace and HostPID cannot both be enabled")
   }
 
-  /// Checks the settings that need a user namespace, and those that exclude one.
+  /// Validates the settings that require a user namespace, and those that cannot be used with one.
   mutating func validateHostUsers(of spec: CoreV1.PodSpec) {
     guard spec.hostUsers == false else {
       let ephemeral = spec.ephemeralContainers.map { CoreV1.Container($0.json) }

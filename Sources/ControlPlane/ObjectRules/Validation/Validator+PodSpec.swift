@@ -153,7 +153,7 @@ extension Validator {
     }
   }
 
-  /// ValidateResourceQuantityValue.
+  /// Validates a resource quantity, like Kubernetes' `ValidateResourceQuantityValue`.
   mutating func validateAmount(_ value: JSONValue, of resource: String) {
     guard let quantity = Quantity(json: value) else {
       return invalid(

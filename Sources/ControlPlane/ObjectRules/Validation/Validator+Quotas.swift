@@ -31,7 +31,7 @@ extension Validator {
     }
   }
 
-  /// Kubernetes prints these names without quotes.
+  /// Validates a resource name. Kubernetes prints these names without quotes in errors.
   private mutating func validateResourceName(
     _ name: String, _ category: String, _ isAllowed: (String) -> Bool, _ detail: String
   ) {
@@ -56,7 +56,8 @@ extension Validator {
     let value = "[]core.ResourceQuotaScope{\(scopes.joined(separator: ", "))}"
     let resources = (spec["hard"]?.object?.members ?? []).map(\.name).sorted()
     var seen: Set<String> = []
-    // Few scopes exist, so a longer list already has errors among its first distinct entries.
+    // Limit the work. Only a few valid scopes exist, so a longer list already has errors among its
+    // first distinct entries.
     for scope in scopes.filter({ seen.insert($0).inserted }).prefix(2 * Self.scopes.count) {
       if !Self.scopes.contains(scope) {
         report(.invalid, "scopes", value: value, "unsupported scope")

@@ -101,8 +101,8 @@ extension Validator {
     }
   }
 
-  /// Quotas count a claim under the class in its beta annotation, so the annotation may only move
-  /// to the spec.
+  /// Rejects changes to the beta storage class annotation, except moving its value to
+  /// `spec.storageClassName`, because quotas count a claim under that class.
   private mutating func validateClaimClassUpdate(
     _ claim: CoreV1.PersistentVolumeClaim, replacing old: CoreV1.PersistentVolumeClaim
   ) {
@@ -217,7 +217,8 @@ extension Validator {
   mutating func validatePersistentVolumeUpdate(_ object: JSONObject, replacing old: JSONObject) {
     var spec = CoreV1.PersistentVolume(object).spec
     let before = CoreV1.PersistentVolume(old).spec
-    // An existing volume needs this secret before it can be expanded.
+    // `controllerExpandSecretRef` may be added, because an existing volume needs it before it can
+    // be expanded.
     if before.csi?.controllerExpandSecretRef == nil { spec.csi?.controllerExpandSecretRef = nil }
     let changed = Self.volumeSources.filter { spec.json[$0] != before.json[$0] }
     if !changed.isEmpty {

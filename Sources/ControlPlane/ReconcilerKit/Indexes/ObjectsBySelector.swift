@@ -1,10 +1,10 @@
 import JSON
 public import Objects
 
-/// An index of objects by their selectors, which finds those that select a set of labels.
+/// An index of objects by their selectors, for finding the objects that select a set of labels.
 ///
 /// Each selector is stored under one label that it requires: the one with the fewest selectors so
-/// far. Labels that all applications have in common therefore stay nearly empty.
+/// far. So few selectors are stored under labels that all applications have in common.
 struct ObjectsBySelector: Sendable {
   private var selectors: [LabelTerm: [String: LabelSelector]] = [:]
 

@@ -19,8 +19,9 @@ public struct BootstrapPolicyReconciler: Reconciler {
   /// If this annotation is `false`, the role or binding is not updated.
   static let autoupdateAnnotation = "rbac.authorization.kubernetes.io/autoupdate"
 
-  /// The manifests of metrics-server and kube-prometheus also contain this role, so deleting them
-  /// deletes it. Keelson's own metrics still need it.
+  /// The ClusterRole that allows reading Keelson's own metrics. The manifests of metrics-server and
+  /// kube-prometheus also contain it, so uninstalling either deletes the role although it is still
+  /// needed.
   private static let metricsReader = ObjectKey(
     .clusterRole, name: "system:aggregated-metrics-reader")
 
@@ -91,7 +92,8 @@ public struct BootstrapPolicyReconciler: Reconciler {
     return role.json
   }
 
-  /// The `roleRef` of a binding is immutable.
+  /// Adds the missing default subjects to an existing binding. A binding that refers to another
+  /// role is left unchanged, because `roleRef` is immutable.
   private static func mergedBinding(_ old: JSONObject, _ desired: JSONObject) -> JSONObject {
     var binding = RBACV1.ClusterRoleBinding(old)
     let (desired, existing) = (RBACV1.ClusterRoleBinding(desired), binding.subjects)

@@ -16,7 +16,8 @@ public struct PolicyStatusReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    // A reconciler that watches definitions also receives the objects of the defined kinds.
+    // Check the kind, because a reconciler that watches CRDs also receives the objects of the kinds
+    // that they define.
     switch new?.objectKey {
     case let key? where key.kind == .validatingAdmissionPolicy: [.object(key)]
     case let key? where key.kind == .customResourceDefinition:

@@ -51,8 +51,8 @@ struct AutoscalerReport {
     let event = PlannedEvent(
       regarding: autoscaler, reason: "SuccessfulRescale",
       message: "New size: \(replicas); reason: \(reason)")
-    // The scaling step is last, because a failed plan discards its history, which must include
-    // every change.
+    // The scaling step comes last, because a failed plan discards its update of the scaling
+    // history, which must include every change that was committed.
     return warningEventSteps(in: view) + [
       Step([target.scaleIntent(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
     ]

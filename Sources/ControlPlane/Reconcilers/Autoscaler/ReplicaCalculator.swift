@@ -106,7 +106,8 @@ struct ReplicaCalculator {
       )
     } else {
       let total = Int128(Int64(clamping: values.values.reduce(0, +)))
-      // A target for the total value scales the number of ready pods.
+      // For a target on the total value, the ratio of usage to target is multiplied by the number
+      // of ready pods.
       let ready = pods.count { $0.pod?.phase == .running && $0.pod?.isReady == true }
       let (share, factor) = metric.isAverage ? (Int128(max(1, current)), 1) : (1, Int128(ready))
       let targetValue = Int128(metric.target)

@@ -7,8 +7,9 @@ import ReconcilerKit
 /// The restrictions of Kubernetes' built-in signers, which apply even to approved requests.
 enum SignerPolicy {
   private static let nodePrefix = "system:node:"
-  /// Node agents run commands in any pod for the first user, and extension API servers trust the
-  /// identities that the second forwards. This matters if they share the users' CA.
+  /// The client identities of the API servers. Node agents let the first run commands in any pod,
+  /// and extension API servers trust the user identities that the second forwards. This matters if
+  /// those servers trust the same CA that signs user certificates.
   private static let apiServerNames = ["kube-apiserver-kubelet-client", "system:auth-proxy"]
 
   /// Returns the reason why the signer must not certify these names and usages, or nil if it may.

@@ -6,7 +6,8 @@ import Registry
 struct ControllerRevision {
   /// The pod label that identifies the revision that the pod was created from.
   static let podLabel = "controller-revision-hash"
-  /// Leaves space for the hash within the 253 bytes of a name.
+  /// The maximum length of a revision's name before the hash, so that the full name fits in 253
+  /// bytes.
   private static let prefixBytesMax = 223
 
   let object: StoredObject
@@ -52,9 +53,10 @@ struct ControllerRevision {
 
   /// Returns the `data` of a revision.
   static func revisionData(to template: CoreV1.PodTemplateSpec) -> JSONObject? {
-    // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
-    // anything to undo, it compares the bytes with a patch of its own, whose members are sorted
-    // and which lacks the empty `creationTimestamp` that earlier releases stored.
+    // `kubectl rollout undo` sends the data as a strategic merge patch. To detect whether there is
+    // anything to undo, kubectl compares the data byte for byte with a patch that it generates.
+    // That patch has sorted members, and lacks the empty `creationTimestamp` that earlier releases
+    // stored.
     var patch = template
     patch.json["$patch"] = "replace"
     if patch.metadata.creationTimestamp == nil { patch.metadata.creationTimestamp = nil }

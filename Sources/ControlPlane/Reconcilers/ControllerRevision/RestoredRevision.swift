@@ -2,9 +2,11 @@ import Base
 public import JSON
 import Objects
 
-/// The revision that the pods below a partition had when their StatefulSet was deleted.
+/// Restores the revision that the pods below a partition were running when their StatefulSet was
+/// deleted.
 ///
-/// A new StatefulSet has no status, so it would start them with its newest template.
+/// A recreated StatefulSet has no status, so it would otherwise start those pods with its newest
+/// template.
 public enum RestoredRevision {
   /// The annotation that marks the revision to treat as current until the status has a current
   /// revision.

@@ -73,8 +73,8 @@ extension RevisionedSetController {
     return plan
   }
 
-  /// Records a warning for the rejection and updates the status, which a plan never reaches while a
-  /// step is rejected.
+  /// Records a warning for the rejection, and also updates the status, because a normal plan never
+  /// reaches its status stage while a step is being rejected.
   func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {

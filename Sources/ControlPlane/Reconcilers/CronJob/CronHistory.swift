@@ -17,7 +17,8 @@ struct CronJobHistory {
 
   /// The annotation with a Job's scheduled time.
   static let scheduledTimeAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp"
-  /// Every plan searches the CronJob's Events for each warning, so their number is limited.
+  /// The maximum number of warnings. It is limited because every plan searches the CronJob's Events
+  /// for each one.
   private static let warningsMax = 10
 
   init(of cronJob: StoredObject, in view: ClusterView) {

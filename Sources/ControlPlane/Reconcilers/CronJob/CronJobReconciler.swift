@@ -90,7 +90,8 @@ public struct CronJobReconciler: WorkloadController {
     var started = BatchV1.CronJob(cronJob)
     started.status.lastScheduleTime = due
     let name = "\(cronJob.meta.name)-\(due.milliseconds / 60_000)"
-    // Job names have a resolution of one minute, in which `@every 20s` is due three times.
+    // The Job may already exist: Job names have a resolution of one minute, and a schedule such as
+    // `@every 20s` is due several times a minute.
     if history.jobs.contains(where: { $0.meta.name == name }) {
       return [Step([.updateStatus(from: cronJob, to: started.json)])]
     }
@@ -105,7 +106,7 @@ public struct CronJobReconciler: WorkloadController {
       return ReconcilePlan.recording([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.deleteStep)
-      // Otherwise they would be reported as missing.
+      // Clear the list. Otherwise the deleted Jobs would be reported as missing.
       started.status.active = []
     default: break
     }

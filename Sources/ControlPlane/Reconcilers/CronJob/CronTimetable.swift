@@ -6,7 +6,8 @@ import Objects
 /// The due start time of a CronJob, and the next one.
 struct CronTimetable {
   let schedule: CronSchedule
-  /// The latest start that has not happened yet, unless `startingDeadlineSeconds` have passed.
+  /// The most recent scheduled time whose Job has not been started. Nil if there is none, or if
+  /// `startingDeadlineSeconds` has passed.
   let due: WallTime?
   let next: WallTime?
   /// Starts up to this time have either happened or missed their deadline.

@@ -13,7 +13,7 @@ struct DaemonPodsByNode {
   struct NodePods {
     let node: StoredObject
     let eligibility: DaemonTemplate.NodeEligibility
-    /// Sorted with bound pods first, then by age, oldest first.
+    /// The node's pods: bound pods first, then by age, oldest first.
     let pods: [WorkloadSetPod]
 
     var active: [WorkloadSetPod] { pods.filter(\.object.isActivePod) }

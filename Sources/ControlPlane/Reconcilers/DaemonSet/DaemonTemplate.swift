@@ -26,7 +26,8 @@ struct DaemonTemplate {
     onlyNode = template.spec.nodeName
   }
 
-  /// A daemon cannot move to another node, and an unhealthy node may need it to recover.
+  /// Adds the tolerations that every daemon pod gets, because it cannot move to another node, and
+  /// an unhealthy node may need it to recover.
   private static func addTolerations(to spec: inout CoreV1.PodSpec) {
     var taints: [(String, Taint.Effect)] = [
       ("not-ready", .noExecute), ("unreachable", .noExecute), ("disk-pressure", .noSchedule),

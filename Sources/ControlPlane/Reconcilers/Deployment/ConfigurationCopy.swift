@@ -45,7 +45,7 @@ struct ConfigurationCopy {
   static func makeCopyJSON(
     of original: StoredObject, named name: String, version: Int64, owner: OwnerReference
   ) -> JSONObject {
-    // A Secret has the same fields.
+    // A Secret has the same fields as a ConfigMap, so this type is used for both.
     let source = CoreV1.ConfigMap(original)
     var copy = CoreV1.ConfigMap.empty
     copy.metadata.name = name

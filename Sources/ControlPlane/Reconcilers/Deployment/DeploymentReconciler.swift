@@ -100,7 +100,7 @@ public struct DeploymentReconciler: WorkloadController {
     let rollout = DeploymentRollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
-      // The rollout must wait for its copy, but scaling can proceed.
+      // The rollout must wait for the configuration copy, but scaling can proceed.
       let steps = rollout.isScalingEvent ? rollout.scalingSteps() : []
       return Self.planWithStatusUpdate(
         rollout, steps, .counts, condition: rollout.copyFailureCondition(rejection))
@@ -160,8 +160,8 @@ public struct DeploymentReconciler: WorkloadController {
     let collisions = rollout.status.collisionCount?.asCount ?? 0
     switch rollout.planReplicaSetCreation(collisions: collisions) {
     case .create(let step, let key):
-      // The controller that overrides replicas relies on the revision of a Deployment whose status
-      // is up to date.
+      // Do not update the status yet. The controller that overrides replicas trusts the
+      // Deployment's revision as soon as its status is up to date.
       if rollout.usesReplicaOverride { return ReconcilePlan([step]) }
       let report = rollout.statusUpdate(
         .rollout, condition: rollout.createdReplicaSetCondition(key), revision: rollout.nextRevision
@@ -173,7 +173,8 @@ public struct DeploymentReconciler: WorkloadController {
     }
   }
 
-  /// The status update is last, because the earlier steps require the Deployment to be unchanged.
+  /// Appends the status update to the steps. It comes last, because the earlier steps require the
+  /// Deployment to be unchanged.
   private static func planWithStatusUpdate(
     _ rollout: DeploymentRollout, _ steps: [Step], _ scope: DeploymentRollout.StatusScope,
     condition: Condition? = nil

@@ -2,7 +2,8 @@ import Objects
 
 /// Tries new configuration on one pod before the others get it.
 extension DeploymentRollout {
-  /// Pauses a rollout until one pod of the newest set has been ready for long enough.
+  /// A wait in a rollout that lasts until one pod of the newest ReplicaSet has been ready for long
+  /// enough.
   struct CanaryState {
     /// The remaining time, or nil while no pod is ready.
     let remaining: Duration?
@@ -13,7 +14,7 @@ extension DeploymentRollout {
   var canary: CanaryState? {
     guard spec.options.rollsOnChange, spec.isRolling, spec.replicas > 0, introducesNewConfiguration
     else { return nil }
-    // A healthy canary must pass before the progress deadline.
+    // Limit the wait, so that a healthy canary finishes before the progress deadline.
     let seconds = min(spec.options.canarySeconds, (spec.progressDeadlineSeconds ?? .max) / 2)
     let pods = newSet.map { ControllerRefManager.controlledObjects(.pod, by: $0.object, in: view) } ?? []
     let counts = PodCounts(of: pods, minReadySeconds: max(seconds, spec.minReadySeconds), now: now)

@@ -15,8 +15,9 @@ extension DeploymentRollout {
       && (replicaOverride != nil || oldSets.contains(where: \.isActive))
   }
 
-  /// The override, if it keeps one set at full size. An override from a copied manifest, or one
-  /// whose sets were deleted, would leave the Deployment without pods.
+  /// The replica override, or nil unless it keeps one existing ReplicaSet at full size. An override
+  /// from a copied manifest, or one whose ReplicaSets were deleted, would leave the Deployment
+  /// without pods.
   private var replicaOverride: ReplicaOverride? {
     let replicaOverride = deployment.meta.annotations[ReplicaOverride.annotation].flatMap(
       ReplicaOverride.init)

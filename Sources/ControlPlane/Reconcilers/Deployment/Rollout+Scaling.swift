@@ -69,7 +69,8 @@ extension DeploymentRollout {
     if let first = sizes.first { sizes[0] = max(0, first + toAdd - added) }
     var steps: [Step] = []
     var spare = toAdd > 0 ? maxAllowedReplicas(for: nil) ?? 0 : 0
-    // With a surge far above 100 %, a set would create pods that the next step deletes.
+    // Limit the size. With a surge far above 100%, a ReplicaSet would otherwise create pods that
+    // the next step deletes.
     let sizeMax = min(2 * spec.replicas, Int64(Int32.max))
     for (index, proportionalSize) in zip(order, sizes) {
       let set = sets[index]
@@ -125,7 +126,8 @@ extension DeploymentRollout {
     var old = oldSets.filter { $0.isActive }
     guard !old.isEmpty else { return [] }
     let total = sets.reduce(0) { $0 + $1.replicas }
-    // A canary does not count as a replacement, and earlier canaries are scaled down first.
+    // A canary pod does not count as a replacement for an old pod. The ReplicaSets of earlier
+    // canaries are scaled down first.
     let hasCanary = canary != nil
     if hasCanary { old.sort { $0.revision > $1.revision } }
     let availableMin = hasCanary ? oldReplicasDuringCanary : spec.availableMin
@@ -148,7 +150,7 @@ extension DeploymentRollout {
     for index in old.indices {
       let spare = stillAvailable - availableMin
       guard spare > 0 else { break }
-      // Removing one pod loses at most one available pod.
+      // Removing one pod reduces the available count by at most one.
       let size = max(0, sizes[index] - spare)
       stillAvailable -=
         pods[index].remainingAvailable(at: sizes[index]) - pods[index].remainingAvailable(at: size)

@@ -9,7 +9,7 @@ struct DeploymentRollout {
   let key: ObjectKey
   let status: AppsV1.DeploymentStatus
   let spec: DeploymentSpec
-  /// Oldest first.
+  /// The Deployment's ReplicaSets, oldest first.
   let sets: [OwnedReplicaSet]
   /// The index of the set that has the Deployment's template. If there are several, the oldest.
   let newSetIndex: Int?
@@ -56,7 +56,8 @@ struct DeploymentRollout {
   private func podCountUpperBound(_ set: OwnedReplicaSet) -> Int64? {
     let counted = max(set.replicas, set.status.replicas)
     if set.isBeingDeleted {
-      // Its controller creates no more pods, so a synced view has all of them.
+      // No more pods are created for a ReplicaSet that is being deleted, so a synced view contains
+      // all of its pods.
       guard view.syncedRevision >= set.object.modRevision else { return counted }
       let pods = ControllerRefManager.controlledObjects(.pod, by: set.object, in: view)
       return Int64(pods.count(where: \.isActivePod))
@@ -111,9 +112,9 @@ struct DeploymentRollout {
   }
 
   struct PodCountBounds {
-    /// A lower bound.
+    /// A lower bound on the number of available pods.
     let available: Int64
-    /// An upper bound.
+    /// An upper bound on the number of ready pods.
     let ready: Int64
 
     /// Returns how many available pods are certain to remain if the set is scaled to `replicas`. It

@@ -73,7 +73,7 @@ enum TemplateHash {
       EmptyFieldRemover.removingEmptyFields(from: object, type: "core.v1.PodTemplateSpec"))
     if !template.metadata.isEmpty {
       template.metadata.labels[label] = nil
-      // Writing an empty map removes it.
+      // This assignment removes the annotations field if it is empty.
       template.metadata.annotations = template.metadata.annotations
     }
     return sortingFields(template.value)

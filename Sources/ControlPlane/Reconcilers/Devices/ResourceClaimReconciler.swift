@@ -128,7 +128,8 @@ public struct ResourceClaimReconciler: Reconciler {
       if claim.allocation != nil {
         return meta.isBeingDeleted ? ReconcilePlan([Step([claim.releaseIntent(by: "")])]) : .nothing
       }
-      // The scheduler adds the finalizer before it allocates.
+      // The scheduler adds the finalizer before it allocates devices, so keep it while a pod may
+      // still need the claim.
       let users = object.objectKey.map { view.members(of: .users(ofClaim: $0)) } ?? []
       guard meta.isBeingDeleted || users.allSatisfy(willNeverRunAgain) else { return .nothing }
       return ReconcilePlan([Step([.removingFinalizer(object, named: ResourceClaim.finalizer)])])

@@ -58,8 +58,8 @@ struct DesiredPod {
     value["csiDrivers"] = csiDriversField(previous: previous?["csiDrivers"]?.object ?? JSONObject())
     value["resourceClaims"] = resourceClaimsField(
       previous: previous?["resourceClaims"]?.object ?? JSONObject())
-    // During an upgrade, an older dispatcher removes this field. The two must not keep overwriting
-    // each other.
+    // During an upgrade, an older dispatcher removes this field. Do not add it back, or the two
+    // versions would keep overwriting each other.
     if previous == nil || previous?["origin"] != nil {
       value["origin"] = originField(previous: previous?["origin"])
     }
@@ -116,7 +116,8 @@ struct DesiredPod {
     }
   }
 
-  /// Admission cannot know whether the pod's node runs every pod as a host process.
+  /// Returns the Pod Security level that the pod's namespace enforces. The node must check it too,
+  /// because admission cannot know whether the node runs every pod as a host process.
   private mutating func podSecurityLevel() -> JSONValue? {
     readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(in: view).map(
       JSONValue.string)
@@ -132,7 +133,8 @@ struct DesiredPod {
 
   private func serviceLinksField(previous: JSONObject?) -> JSONValue? {
     let canExpand = view[.actualNode(node.name)].map(Self.expandsServiceLinks) == true
-    // A wildcard is replaced if the node's agent has been downgraded.
+    // Keep the previous value, unless it has a wildcard and the node's agent was downgraded to a
+    // version that cannot expand it.
     if let previous, canExpand || previous[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
       return previous[ServiceLinks.member]
     }

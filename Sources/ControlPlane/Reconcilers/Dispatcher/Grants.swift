@@ -46,7 +46,8 @@ struct NodeReadGrants {
         else { return nil }
         return before.contains(uid) || Self.referencedSourceKeys(of: entry.json).contains(source) ? uid : nil
       })
-    // This also preserves grants that an administrator created, which list no pods.
+    // A grant that an administrator created lists no pods, so it counts as up to date and is
+    // preserved.
     let isUpToDate = Self.isPublic(source) ? pods.isEmpty == (existing == nil) : pods == before
     if isUpToDate { return .nothing }
     if pods.isEmpty, let existing { return ReconcilePlan([Step([.remove(existing)])]) }

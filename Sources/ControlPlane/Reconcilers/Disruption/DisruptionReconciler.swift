@@ -31,7 +31,7 @@ public struct DisruptionReconciler: Reconciler {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .podDisruptionBudget { return [.object(key)] }
     if key.kind == .customResourceDefinition {
-      // Its scale subresource may have been added, removed or changed.
+      // The CRD's scale subresource may have been added, removed or changed.
       guard old?.meta.generation != new?.meta.generation,
         let kind = view.types[definition: key.name]?.storageKind
       else { return [] }
@@ -67,8 +67,9 @@ public struct DisruptionReconciler: Reconciler {
       let stored = view[key]
     else { return .nothing }
     var budget = DisruptionBudget(stored)
-    // Pods from before an eviction would restore the disruption that it consumed, and a view from
-    // before the budget's creation might contain no pods.
+    // Wait until the view has caught up. Pod states from before an eviction would give back the
+    // allowed disruption that the eviction consumed, and a view from before the budget's creation
+    // might contain no pods.
     let wasChangedByOthers =
       budget.status.disruptedPods?.isEmpty == false
       || budget.status.observedGeneration != stored.meta.generation
@@ -101,7 +102,8 @@ public struct DisruptionReconciler: Reconciler {
     guard let listed = budget.status.disruptedPods else { return nil }
     var remaining = JSONObject()
     var waits: [Duration] = []
-    // A pod that is newer than its entry only reuses the name, as StatefulSet pods do.
+    // A pod that is newer than its `disruptedPods` entry is a different pod with the same name, as
+    // happens with StatefulSets.
     for pod in pods where !pod.meta.isBeingDeleted && pod.createRevision < budget.stored.modRevision
     {
       guard let time = listed[pod.meta.name]?.string.flatMap(WallTime.init(rfc3339:)),

@@ -63,8 +63,9 @@ public struct EndpointSliceReconciler: Reconciler {
     let all = Self.slices(of: service, in: view)
     let own = all.filter { $0.meta.labels[Self.managerLabel] == Self.manager }
     guard let pods = ServicePods(service) else {
-      // After a selector is removed, its slices keep serving traffic until other slices exist.
-      // Kubernetes keeps them forever, and so sends clients to deleted pods.
+      // After a Service's selector is removed, its existing slices keep serving traffic until
+      // another manager creates slices. Kubernetes keeps them forever, and so sends clients to
+      // deleted pods.
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }

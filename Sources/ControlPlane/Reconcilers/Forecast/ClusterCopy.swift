@@ -37,7 +37,8 @@ struct InMemoryCluster {
   private var random: PRNG
   private let lastRevision: Int64
 
-  /// The others depend on nodes, metrics or the time of day, or do not affect pods and Services.
+  /// The reconcilers that a forecast runs. The others depend on nodes, metrics or the time of day,
+  /// or do not affect pods and Services.
   private static let reconcilerNames: Set = [
     "customresourcedefinition", "daemonset", "deployment", "disruption", "endpointslice",
     "ephemeral-volume", "garbage-collector", "job", "local-provisioner", "namespace",

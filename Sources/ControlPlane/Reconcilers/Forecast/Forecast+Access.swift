@@ -5,7 +5,8 @@ public import Registry
 
 /// Forecasts for a user, which must not reveal objects that the user may not read.
 extension ChangeForecast {
-  /// Stands for the names of webhooks and policies.
+  /// A placeholder key for messages that name webhooks or policies. It determines whether the user
+  /// may see those names.
   static let admissionKey = ObjectKey(.validatingWebhookConfiguration, name: "")
 
   /// Predicts the writes that the user may perform, and reports each other write as a problem.
@@ -16,7 +17,7 @@ extension ChangeForecast {
     var (allowed, forbidden) = ([ProposedWrite](), [PredictedProblem]())
     for write in writes {
       let key = write.key
-      // `get` comes first, because the other verb depends on whether the object exists.
+      // Check `get` first, because reporting the other verb would reveal whether the object exists.
       let verb = ["get", Self.authorizationVerb(of: write, exists: view[key] != nil)].first {
         !allows(AccessAttributes($0, key.kind, in: key.scope, name: $0 == "create" ? "" : key.name))
       }
@@ -49,7 +50,8 @@ extension ChangeForecast {
     }
   }
 
-  /// `mayRead` tells whether the user may read an object, or the pods in its namespace.
+  /// Removes the results that the user may not read. `mayRead` is called for an object, and for the
+  /// pods in its namespace.
   private mutating func removeUnreadableResults(_ mayRead: (Kind, ObjectKey) -> Bool) {
     func isHidden(_ key: ObjectKey?) -> Bool { key.map { !mayRead($0.kind, $0) } ?? false }
     workloads.removeAll { isHidden($0.key) || !mayRead(.pod, $0.key) }

@@ -53,7 +53,8 @@ public struct ChangeForecast: Sendable {
   public internal(set) var warnings: [PredictedProblem] = []
   /// Rejected writes, pods that cannot start, and Services that lose all endpoints.
   public internal(set) var problems: [PredictedProblem] = []
-  /// Descriptions of the factors that are not predicted, each with the object that it reveals.
+  /// Descriptions of the factors that are not predicted. Each maps to the object that it mentions,
+  /// if any, so that it can be hidden from users who may not read that object.
   var unknowns: [String: ObjectKey?] = [:]
 
   /// A rollout that makes no progress for this long, after `minReadySeconds`, is stuck.
@@ -76,7 +77,8 @@ public struct ChangeForecast: Sendable {
       case .apply(let manifest, let apply): simulateApply(manifest, by: apply, to: &copy, initial: view)
       case .set(let key, let object): simulateWrite(object, at: key, to: &copy, initial: view)
       }
-      // Clients wait for a namespace's service account, and for a definition to be established.
+      // Run the reconcilers now, because real clients wait for a namespace's service account and
+      // for a CRD to be established.
       if [.namespace, .customResourceDefinition, .resourceQuota].contains(changes.last?.key.kind) {
         copy.runUntilIdle()
       }
@@ -126,7 +128,8 @@ public struct ChangeForecast: Sendable {
           workload.key, "\(count == 1 ? "1 pod stays" : "\(count) pods stay") Pending: \(reason)")
       }
     }
-    // Running pods keep their configuration, so the loss would show only at their next start.
+    // Also check the pod templates. Running pods keep their configuration, so missing configuration
+    // would otherwise only be noticed at their next start.
     let reported = Set(found.map(\.key))
     for namespace in Set(changes.map(\.key.namespace)) where !namespace.isEmpty {
       for kind in [Kind.deployment, .statefulSet, .daemonSet, .cronJob] {

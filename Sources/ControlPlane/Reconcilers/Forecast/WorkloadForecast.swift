@@ -12,7 +12,8 @@ public struct WorkloadForecast: Sendable {
   public private(set) var startedCount = 0
   /// The number of new pods that stay Pending, by reason.
   public private(set) var pending: [String: Int] = [:]
-  /// Whether a Pending pod waits for a program that the forecast does not run.
+  /// Whether a Pending pod is waiting for a component that the forecast does not simulate, such as
+  /// an external provisioner.
   private(set) var dependsOnOthers = false
 
   static func makeForecasts(from initial: ClusterView, to final: ClusterView, check: PodStartCheck)

@@ -37,7 +37,8 @@ struct OwnerClassification {
     let found = named?.meta.uid == reference.uid ? named : view.object(uid: reference.uid)
     if let found, let foundKey = found.objectKey, foundKey.kind == kind {
       if foundKey.namespace == ownerKey.namespace {
-        // A dependent that does not block its owner remains until the owner is deleted.
+        // For a dependent that does not block its owner's deletion, the owner counts as live until
+        // it is gone.
         let isAwaited =
           GarbageCollector.isDeletingInForeground(found) && reference.blocksOwnerDeletion
         if isAwaited { waiting.append(reference) } else { live.append(reference) }

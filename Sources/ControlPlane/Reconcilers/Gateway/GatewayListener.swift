@@ -14,7 +14,8 @@ struct GatewayListener {
   private(set) var certificate: IngressRecord.Certificate?
   /// The hosts for which no other listener of the Gateway on this port is more specific.
   private(set) var scope = HostScope()
-  /// The problems for the conditions Accepted, Conflicted and ResolvedRefs.
+  /// The problem for the Accepted condition. The next two properties are those for Conflicted and
+  /// ResolvedRefs.
   var rejection: GatewayProblem?
   private(set) var conflict: GatewayProblem?
   private(set) var unresolved: GatewayProblem?

@@ -24,7 +24,8 @@ public struct GatewayReconciler: Reconciler {
     var dependents: [WorkKey] { NodeIngressRecords.ownerKeys(of: Self.kinds, affectedBy: old, new, in: view) }
     guard let key = (new ?? old)?.objectKey else { return dependents }
     if key.kind == .namespace, old?.meta.labels != new?.meta.labels { return all }
-    // A certificate makes a listener available to routes, which do not refer to its Secret.
+    // Requeue everything: a certificate can make a listener available to routes, and routes do not
+    // refer to its Secret.
     if key.kind == .secret, !dependents.isEmpty { return all }
     guard key.kind.group == GatewayAPI.group else { return dependents }
     if old?.json["spec"] == new?.json["spec"], old?.meta.annotations == new?.meta.annotations {
@@ -39,7 +40,8 @@ public struct GatewayReconciler: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
     guard case .key(.object(let key)) = key else { return .nothing }
-    // After a restart, the records are listed before the custom objects.
+    // Wait for the first complete list, because after a restart the node records are listed before
+    // the custom objects.
     guard view.syncedRevision > 0 else { return .waiting(for: 1) }
     if key.kind == GatewayAPI.gatewayClass, let object = view[key], GatewayAPI.isKeelsonClass(object) {
       let accepted = Condition(
@@ -62,8 +64,8 @@ public struct GatewayReconciler: Reconciler {
     }
     let removals = NodeIngressRecords.syncSteps([:], of: key, in: view)
     guard !removals.isEmpty, let former = view[key] else { return ReconcilePlan(removals) }
-    // Only its records show that Keelson managed the Gateway, so its status is reset before they
-    // are removed.
+    // Reset the Gateway's status before removing its node records, because the records are the only
+    // evidence that Keelson managed it.
     let waiting = ["Accepted", "Programmed"].map {
       Condition($0, "Unknown", "Pending", "Waiting for controller")
     }

@@ -104,7 +104,8 @@ struct GatewayRoutePlan {
   private mutating func attachRoutes(to gateway: Gateway, through parent: JSONValue)
     throws(GatewayProblem) -> [GatewayProblem]
   {
-    // A Gateway shares the hosts of its namespace with the routes that it allows.
+    // A route may also use the hosts that are reserved for the namespace of a Gateway that allows
+    // it.
     let namespaces = [key.namespace, gateway.object.meta.namespace]
     var record = IngressRecord(createRevision: route.createRevision, routes: [])
     for listener in try gateway.attachedListeners(for: route, parent: parent, in: view)

@@ -4,8 +4,9 @@ import NetworkModel
 import Objects
 import ReconcilerKit
 
-/// The rule for an `auth-url` that names a Service in another namespace. haproxy connects from the
-/// node, which NetworkPolicies cannot exclude, so an isolated namespace must give its consent.
+/// Checks whether an `auth-url` may name a Service in another namespace. haproxy connects from the
+/// node, which NetworkPolicies cannot block, so a Service in a namespace with ingress
+/// NetworkPolicies must allow this with an annotation.
 enum AuthServiceAccess {
   /// A Service annotation with the namespaces whose Ingresses may use it, or `*`.
   private static let annotation = "keelson.dev/allow-auth-url-from"

@@ -61,8 +61,8 @@ public struct IngressReconciler: Reconciler {
     if placement.record != nil {
       return ReconcilePlan(recordSteps + Self.publish(placement.addresses, in: ingress) + warnings)
     }
-    // Only its records show that Keelson served the Ingress, so they are removed after its
-    // addresses.
+    // Clear the Ingress's addresses before removing its node records, because the records are the
+    // only evidence that Keelson served it.
     let wasOwn = !recordSteps.isEmpty && Self.hasOnlyNodeAddresses(ingress, in: view)
     return ReconcilePlan((wasOwn ? Self.publish([], in: ingress) : []) + recordSteps + warnings)
   }

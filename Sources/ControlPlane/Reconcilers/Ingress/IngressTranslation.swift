@@ -73,7 +73,8 @@ struct IngressTranslation {
       guard case .prefix = route.match, route.match.literalStart != route.match else {
         return [blocked]
       }
-      // Other ingress controllers read a path such as /admin/* as a wildcard.
+      // Also block the path's literal prefix, because other ingress controllers treat a path such
+      // as `/admin/*` as a wildcard.
       return [blocked, IngressRoute(host: route.host, route.match.literalStart, to: nil)]
     }
   }

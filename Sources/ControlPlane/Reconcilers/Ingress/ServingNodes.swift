@@ -76,7 +76,8 @@ struct ServingNodes {
     do throws(LabelSelectorError) {
       selector = try LabelSelector(parsing: text)
     } catch {
-      // A typo must not stop the Ingress or send its private keys to additional nodes.
+      // A typo in the selector must not stop the Ingress from being served, or send its private
+      // keys to additional nodes.
       let source = "\(IngressClasses.nodeSelector) of \(view.types.withVersionedKind(ingressClass).title)"
       var detail = ""
       if case .text(let reason) = error { detail = ": \(reason)" }

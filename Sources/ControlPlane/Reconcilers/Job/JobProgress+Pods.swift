@@ -4,14 +4,15 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Decides which pods to create and delete. Every step compares the Job.
+/// Decides which pods to create and delete. Every step requires the Job to be unchanged.
 extension JobProgress {
   private var desiredActiveCount: Int {
     guard verdict == nil, !spec.isSuspended else { return 0 }
     if let completions = spec.completions {
       return Int(min(spec.parallelism, max(0, completions - counts.successCount)))
     }
-    // The work queue is empty: the running pods finish, and no new ones are created.
+    // Without `completions`, the first success means that the work queue is empty: the running pods
+    // finish, and no new ones are created.
     return counts.successCount > 0 ? pods.count(where: \.isActive) : Int(spec.parallelism)
   }
 

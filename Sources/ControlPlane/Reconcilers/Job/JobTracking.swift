@@ -31,7 +31,8 @@ enum JobTrackingFinalizer {
     if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
       return hasStoppedCountingPods(job) && !JobSpec.isManagedElsewhere(job)
     }
-    // Operators for other kinds of batch workloads use the same finalizer.
+    // Operators for other kinds of batch workloads use the same finalizer, so a pod whose
+    // controller is not of a built-in kind is not an orphan.
     guard let owner = pod.meta.controller else { return true }
     return Kind.storedKind(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }

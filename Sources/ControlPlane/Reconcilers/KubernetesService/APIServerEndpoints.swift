@@ -23,7 +23,7 @@ struct APIServerEndpoints {
   }
 
   private let view: ClusterView
-  /// In the order in which the servers were configured.
+  /// The servers grouped by port, in the order in which they were configured.
   private var groups: [PortGroup] = []
 
   init(_ endpoints: [APIServerInfo.Endpoint], in view: ClusterView) {

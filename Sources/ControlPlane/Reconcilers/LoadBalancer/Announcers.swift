@@ -13,7 +13,8 @@ enum AddressAnnouncerPlanner {
     }
     let owner = StoreKey.object(ObjectKey(balanced: record.service))
     guard let service = LoadBalancerService(view[owner]), service.addresses.contains(address) else {
-      // The view may have the record before it has the status that was written with it.
+      // Guard on the Service, because the view may have received the record before the Service
+      // status that was written with it.
       let unchanged = view[owner].map(Guard.unchanged) ?? .absent(owner)
       return ReconcilePlan([Step([.remove(stored)], guards: [unchanged])])
     }

@@ -113,7 +113,8 @@ struct CloudBalancerPlanner {
       finished.failures += 1
     }
     var step = Step([.put(key, finished.json, from: view[key])])
-    // A Service of another type has no condition to report the failure in.
+    // Report the failure in an Event, because a Service that is no longer of type LoadBalancer has
+    // no condition for it.
     if let object, service ?? terminatingService == nil, let failure = finished.failure {
       step.event = PlannedEvent(
         regarding: object, type: .warning, reason: "DeleteLoadBalancerFailed", message: failure)

@@ -3,8 +3,8 @@ import JSON
 /// The value of `/allocations/balancer/<uid>`, which exists as long as the cloud may have a load
 /// balancer for that Service. It outlives a Service whose finalizer was removed by force.
 struct CloudBalancerRecord {
-  /// The number of calls started. It makes even a repeated call require a write, which only the
-  /// leader can commit.
+  /// The number of calls started. Incrementing it means that even a repeated call requires a write,
+  /// which only the leader can commit.
   var calls: Int64
   /// The input of the last call.
   var input: JSONValue

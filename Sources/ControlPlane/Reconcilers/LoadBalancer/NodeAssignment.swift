@@ -46,8 +46,8 @@ struct NodeAddressAssignment {
     service.spec.ports.map { "\($0.port)/\($0.protocol.isEmpty ? "TCP" : $0.protocol)" }
   }
 
-  /// The user of each port. If two Services conflict, the older one keeps the port, as in the
-  /// proxies.
+  /// The Service or system component that uses each port. If two Services conflict, the older one
+  /// keeps the port, as in the proxies.
   private var usedPorts: [String: String] {
     var used: [String: String] = [:]
     for other in view.members(of: .loadBalancers).compactMap(LoadBalancerService.init)

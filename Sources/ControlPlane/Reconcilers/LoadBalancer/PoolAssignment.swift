@@ -102,8 +102,9 @@ struct PoolAddressAssignment {
     return node.map { "is the address of node/\($0.meta.name)" }
   }
 
-  /// Creates a record whose term is a recent revision. Each term needs a write, so it is higher
-  /// than the term of any earlier record that a node may still use.
+  /// Creates the record for an address, with a recent store revision as its `term`. Each increment
+  /// of a term needs a write, so this is higher than the term of any earlier record that a node may
+  /// still use.
   private func newRecord(_ address: IPAddress) -> BalancerRecord {
     let revision = view.objects(in: .network).map(\.modRevision).reduce(
       service.object.modRevision, max)

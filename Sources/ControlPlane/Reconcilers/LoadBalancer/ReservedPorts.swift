@@ -24,7 +24,7 @@ public enum ReservedPorts {
     key.kind == .configMap && key.namespace == namespace && key.name.hasPrefix(bytes: namePrefix)
   }
 
-  /// Returns the user of each port, by keys such as `80/TCP`.
+  /// Returns the name of the process that uses each port, with keys such as `80/TCP`.
   static func ownersByPort(in view: ClusterView) -> [String: String] {
     var users = fixed
     for list in view.objects(.configMap, in: namespace) where list.objectKey.map(isReservationConfigMap) == true {

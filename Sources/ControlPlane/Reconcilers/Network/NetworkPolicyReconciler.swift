@@ -35,7 +35,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     guard let key = Self.policyKey(of: object) else { return [] }
     if key.isPolicy {
       if Self.hasPublishedPolicy(in: view, besides: key) { return [.key(.policy(key))] }
-      // The other policies have waited for the first one.
+      // The other policies are not published until the first one is, so queue them too.
       return [.everything, .key(.policy(key))] + (view[.policy(key)] == nil ? [] : policyKeys)
     }
     if view[.policy(key)] != nil || Self.hasPublishedPolicy(in: view) {
@@ -59,11 +59,12 @@ public struct NetworkPolicyReconciler: Reconciler {
           + Self.recordUpdateSteps(for: records.filter { !$0.isPolicy }, in: view)
       )
     }
-    // Peers may lack a record even if a policy is published, if they were created while the only
-    // policy was deleted and recreated.
+    // Pods and namespaces may lack a record even if a policy is published, if they were created
+    // while the only policy was deleted and recreated.
     let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.policyKey)
     let missing = Self.recordUpdateSteps(for: peers.filter { view[.policy($0)] == nil }, in: view)
-    // A node that received the first policy before its peers would block allowed traffic.
+    // Publish the first policy last. A node that received it before the records of pods and
+    // namespaces would block allowed traffic.
     let policies = (Self.hasPublishedPolicy(in: view) ? [] : [first]) + stale
     return ReconcilePlan(missing + Self.recordUpdateSteps(for: policies, in: view))
   }

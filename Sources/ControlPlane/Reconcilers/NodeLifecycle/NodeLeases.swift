@@ -52,7 +52,8 @@ public struct NodeLeaseReconciler: Reconciler {
     guard let lease = view[NodeLiveness.leaseKey(of: key.name)] else {
       return ReconcilePlan([Step([.create(.lease, Self.makeLease(of: node))], guards: guards)])
     }
-    // A client that writes back the object that it read also stores the filled-in time.
+    // Remove `renewTime`. A client that reads the Lease and writes it back also stores the time
+    // that the API server filled in.
     var updated = CoordinationV1.Lease(lease)
     guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
     updated.spec.renewTime = nil

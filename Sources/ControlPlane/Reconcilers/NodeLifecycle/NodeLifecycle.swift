@@ -58,8 +58,8 @@ public struct NodeLifecycleReconciler: Reconciler {
 
   static func nodeKey(of node: String) -> ObjectKey { ObjectKey(.node, name: node) }
 
-  /// Returns the unresponsive nodes if one change may have moved their share across the threshold,
-  /// since their taints depend on it.
+  /// Returns the unresponsive nodes if a single change may have moved their percentage across
+  /// `unhealthyThresholdPercent`, because their taints depend on it.
   private static func nodesAffectedByThreshold(_ view: ClusterView) -> [WorkKey] {
     guard abs(unresponsiveNodesOverThreshold(view)) <= 100 else { return [] }
     return view.unresponsiveNodes.sorted().map { .object(nodeKey(of: $0)) }
@@ -93,7 +93,8 @@ public struct NodeLifecycleReconciler: Reconciler {
     let sync = NodeObjectUpdate(
       node: node, report: report, liveness: session, isDisrupted: Self.unresponsiveNodesOverThreshold(view) > 0,
       now: context.now)
-    // If the status changed first, a new outage would keep the old taint's time and evict early.
+    // Remove a stale taint first. If the status changed first, a new outage would keep the old
+    // taint's time and evict pods too early.
     if sync.hasStaleTaint, let step = sync.taintsStep { return ReconcilePlan([step]) }
     // A plan writes the Node once, because each step depends on the result of the previous one.
     let step = sync.statusStep ?? sync.labelsStep ?? sync.taintsStep ?? sync.podRangeStep
@@ -111,7 +112,8 @@ public struct NodeLifecycleReconciler: Reconciler {
   /// (kube-controller-manager --unhealthy-zone-threshold).
   private static let unhealthyThresholdPercent = 55
 
-  /// Returns how far the number of unresponsive nodes exceeds that share, in hundredths of a node.
+  /// Returns how far the number of unresponsive nodes exceeds `unhealthyThresholdPercent`, in
+  /// hundredths of a node.
   private static func unresponsiveNodesOverThreshold(_ view: ClusterView) -> Int {
     view.unresponsiveNodes.count * 100 - view.count(of: .node) * unhealthyThresholdPercent
   }

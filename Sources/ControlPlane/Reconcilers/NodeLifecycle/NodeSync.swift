@@ -250,7 +250,8 @@ struct NodeObjectUpdate {
     if ready != "True" {
       let name = ready == "Unknown" ? "unreachable" : "not-ready"
       addTaint(name)
-      // A node that has never posted its status is not known to be unable to run its pods.
+      // A node that has never posted its status may still be able to run its pods, so it gets no
+      // NoExecute taint.
       if !isDisrupted, ready != nil { addTaint(name, .noExecute) }
     }
     return taints

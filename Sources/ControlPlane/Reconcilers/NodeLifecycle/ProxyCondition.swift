@@ -58,7 +58,8 @@ struct ProxyCondition {
       + "(repair \(report.repairs) since the proxy started)."
   }
 
-  /// Returns the Event for a sentence that the condition's last message did not have.
+  /// Returns an Event for a drift or fault message that was not in the condition's previous
+  /// message.
   private func changeEvent(since previousMessage: String) -> PlannedEvent? {
     for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
     where !previousMessage.contains(text) {

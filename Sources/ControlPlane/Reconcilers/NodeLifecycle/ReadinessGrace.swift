@@ -8,12 +8,15 @@ import ReconcilerKit
 /// When nodes lose their connection to the store, their pods keep serving. Marking these pods as
 /// not ready would remove every endpoint of their Services.
 enum ReadinessGracePeriod {
-  /// Heartbeats that stop together expire up to one renewal interval apart. Only after that is it
-  /// known whether one node is affected, or most of them.
+  /// The grace period for an ordinary node failure. Heartbeats that stop together expire up to one
+  /// renewal interval apart, so only after this time is it known whether one node is affected or
+  /// most of them.
   private static let detectionSeconds: Int64 = 4
-  /// Agents reconnect at different times after a partition, because of their backoff.
+  /// The grace period after most nodes were unreachable. Agents reconnect at different times after
+  /// a partition, because of their backoff.
   private static let reconnectSeconds: Int64 = 20
-  /// Most nodes may really be down, and then the remaining ones must get the traffic eventually.
+  /// The grace period while most nodes are unreachable. It is limited because those nodes may
+  /// really be down, in which case the remaining ones must eventually get the traffic.
   private static let disruptionSeconds: Int64 = 300
 
   /// Returns when the pods of `node` become not ready, unless the cluster changes before then.

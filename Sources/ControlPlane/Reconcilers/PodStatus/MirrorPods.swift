@@ -34,7 +34,8 @@ public struct MirrorPodReconciler: Reconciler {
     case .heartbeat(let node): return Self.staticPodReportKeys(view.entries(ofNode: node))
     case .object(let key) where key.kind == .pod:
       guard let uid = Self.staticPodUID(of: object), let node = object.pod?.node else { return [] }
-      // The pod's next version may be waiting for the name.
+      // Also queue the node's other reports, because a new version of the static pod may be waiting
+      // for this name.
       return [.key(.actualPod(node: node, uid: uid))] + Self.staticPodReportKeys(view.entries(ofNode: node))
     case .object(let key) where key.kind == .node && old == nil:
       return Self.staticPodReportKeys(view.entries(ofNode: key.name))

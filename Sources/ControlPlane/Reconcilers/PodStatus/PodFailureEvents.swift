@@ -17,8 +17,8 @@ struct PodFailureEvents {
   private static let normalReasons: Set<String> = [
     "", "ContainerCreating", "PodInitializing", "Stopped",
   ]
-  /// Each pull attempt passes through both reasons. The node records and counts their Events
-  /// itself.
+  /// The waiting reasons whose Events the node records and counts itself. Each image pull attempt
+  /// passes through both.
   private static let reportedByNode: Set<String> = ["ErrImagePull", "ImagePullBackOff"]
 
   /// Only this many containers in each list get Events.
@@ -41,8 +41,8 @@ struct PodFailureEvents {
     _ containers: inout [CoreV1.ContainerStatus], _ earlier: [CoreV1.ContainerStatus],
     first: inout PlannedEvent?
   ) {
-    // Each Event costs a write, and the node controls the length of the list. Duplicate names would
-    // always look new.
+    // Limit the number of containers, because each Event costs a write and the node controls the
+    // length of the list. Skip duplicate names, which would always look like a change.
     var seen: Set<String> = []
     for index in containers.indices.prefix(Self.containersMax) {
       let name = containers[index].name
@@ -86,7 +86,8 @@ struct PodFailureEvents {
       !Self.reportedByNode.contains(reason),
       before?.state.waiting?.reason != reason
     else { return nil }
-    // An error of the whole pod has one event, about the pod.
+    // An error that applies to the whole pod gets one Event for the pod, not one for each
+    // container.
     if status.reason == reason, status.message == waiting.message { return nil }
     guard reason == "CrashLoopBackOff" else { return makeFailureEvent(waiting.message, reason: reason) }
     // The node records this event itself, except for host processes, which have no image.

@@ -67,7 +67,8 @@ struct PodStatusMerge {
       var since = desired.lastTransitionTime
       // A node reports when containers started and ended, but not when a probe's result changed.
       if isReadinessCondition, existing != nil { since = nil }
-      // A new pod is unready since its start, which shows StatefulSets that it was never ready.
+      // A new pod has been unready since its start time. StatefulSets use this to detect that it
+      // was never ready.
       if isReadinessCondition, existing == nil, desired.status == "False",
         self.report.pod?.isTerminal != true
       {

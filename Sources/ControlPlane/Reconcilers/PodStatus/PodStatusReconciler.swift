@@ -29,7 +29,8 @@ public struct PodStatusReconciler: Reconciler {
     case .actualPod: return new == nil ? [] : [.key(object.key)]
     case .desiredPod(let node, let uid): return [.key(.actualPod(node: node, uid: uid))]
     case .heartbeat(let node):
-      // Renewals cause no write, so the node has become unresponsive or has recovered.
+      // Heartbeat renewals cause no write, so this change means that the node has become
+      // unresponsive or has recovered.
       return view.entries(ofNode: node).compactMap { entry in
         if case .actualPod = entry.key { .key(entry.key) } else { nil }
       }
@@ -73,8 +74,8 @@ public struct PodStatusReconciler: Reconciler {
     var updated = CoreV1.Pod(pod)
     updated.status = merged
     guard !pod.isEquivalent(to: updated.json) else { return .nothing }
-    // Set only together with another change, because during an upgrade an older replica removes
-    // these fields.
+    // Set `observedGeneration` only together with another change, because during an upgrade an
+    // older replica removes it.
     for index in merged.conditions.indices
     where PodStatusMerge.nodeConditions.contains(merged.conditions[index].type) {
       merged.conditions[index].observedGeneration = merged.observedGeneration

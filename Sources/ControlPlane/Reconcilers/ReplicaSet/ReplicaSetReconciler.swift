@@ -155,7 +155,7 @@ public struct ReplicaSetReconciler: WorkloadController {
         all.count { $0.meta.isBeingDeleted && $0.pod?.isTerminal == false })
     }
     status.observedGeneration = set.meta.generation
-    // `reportRejection` sets it again if the next attempt fails too.
+    // `reportRejection` sets the condition again if the next attempt fails too.
     status.conditions.remove(failureCondition)
     updated.status = status
     return updated

@@ -62,7 +62,8 @@ struct NodeSearch {
     return CandidateNodes(indexes: indexes, count: indexes.count)
   }
 
-  /// Building a ranking examines every node, so it is built once sampling has cost as much.
+  /// Counts the nodes that were examined for a template. Building a ranking examines every node, so
+  /// one is built only once sampling has examined that many.
   private mutating func recordSample(examined: Int, for template: RankingKey, nodeCount: Int) {
     if examinedCounts.count == Self.examinedCountsMax { examinedCounts = [:] }
     examinedCounts[template, default: 0] += examined

@@ -12,8 +12,8 @@ struct SchedulerIndex: ViewIndex {
   private var changes = ClusterChanges()
   private var provisioning = ProvisioningBackoff()
   private var deviceBackoff = DeviceSearchBackoff()
-  /// The capacity that the last plan reserved. A pod may have been unschedulable only because of
-  /// it.
+  /// The pods for which the last plan reserved capacity. Another pod may have been unschedulable
+  /// only because of these reservations.
   private var assumedPods: [StoreKey: (resident: AssignedPod, node: String)] = [:]
   private(set) var attempts = 0
 

@@ -30,8 +30,8 @@ extension SchedulingRound {
         failedSignatures[signature].map(Placement.unschedulable) ?? schedule(pod, as: signature)
       if case .unschedulable(let verdict) = placement {
         (failure, failedSignatures[signature]) = (failure ?? verdict, verdict)
-        // Its bucket may stay active for long, so the nomination is cleared to release the
-        // capacity.
+        // The pod's bucket may stay active for a long time, so clear its nomination now to release
+        // the reserved capacity.
         let report = UnschedulableReport(pod: pod, verdict: verdict, now: context.now)
         if pod.nominatedNode != nil, let step = report.step { reportSteps.append(step) }
       } else {

@@ -7,7 +7,8 @@ import Objects
 struct UnschedulableVerdict: Equatable {
   /// The number of nodes for each reason, in Kubernetes' format (scheduler framework FitError).
   private(set) var message: String
-  /// `{"nodes":{"n1":"NodeResourcesFit: Insufficient cpu"},"more":7}`
+  /// Each node's reason as JSON, such as `{"nodes":{"n1":"NodeResourcesFit: Insufficient
+  /// cpu"},"more":7}`.
   let json: String
   private(set) var preemption: PreemptionFailure?
 

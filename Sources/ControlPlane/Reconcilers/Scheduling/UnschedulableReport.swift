@@ -29,7 +29,7 @@ struct UnschedulableReport {
   var delay: Duration? {
     guard hasCondition, !hasVerdicts, let writtenAt else { return nil }
     let (age, overflow) = now.milliseconds.subtractingReportingOverflow(writtenAt.milliseconds)
-    // A time in the future counts as long ago.
+    // A timestamp in the future is treated as expired.
     guard !overflow, age >= 0, age < Self.interval.milliseconds else { return nil }
     return Self.interval - .milliseconds(age)
   }

@@ -55,8 +55,8 @@ public struct APIServiceReconciler: Reconciler {
     guard key == .everything else { return .nothing }
     let intents = Self.objects.compactMap { key, desired -> WriteIntent? in
       guard let old = view[key] else { return .create(.apiService, desired) }
-      // An APIService without the label is user-managed. `kubectl apply` adds a Service and keeps
-      // the label.
+      // Skip an APIService that is user-managed: one without the label, or one with a Service,
+      // because `kubectl apply` adds a Service but keeps the label.
       var updated = APIRegistrationV1.APIService(old)
       let spec = APIRegistrationV1.APIService(desired).spec
       guard old.meta.labels[Self.label] != nil, updated.spec.service == nil,

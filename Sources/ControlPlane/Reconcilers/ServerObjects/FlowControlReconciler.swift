@@ -52,7 +52,8 @@ public struct FlowControlReconciler: Reconciler {
     let isAutoUpdated: Bool
     switch existing.meta.annotations[FlowControlDefaults.autoupdateAnnotation] {
     case "true": isAutoUpdated = true
-    // The object has not been changed since its creation.
+    // Without the annotation, the object is updated only if it has not been changed since its
+    // creation.
     case nil: isAutoUpdated = existing.meta.generation <= 1
     default: isAutoUpdated = mandatory.contains(existing.meta.name)
     }

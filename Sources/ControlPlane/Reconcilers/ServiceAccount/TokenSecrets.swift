@@ -49,7 +49,8 @@ public struct TokenSecretReconciler: Reconciler {
       guard !view.isUnreadable(.object(owner)) else { return .nothing }
       return ReconcilePlan([Step([.delete(secret, DeleteOptions())], guards: guards)])
     }
-    // The account may be in the next manifest of the same `kubectl apply`.
+    // Do not delete the Secret yet, because the account may be in a later manifest of the same
+    // `kubectl apply`.
     guard let account else { return .nothing }
     var updated = CoreV1.Secret(secret)
     if (updated.data["token"] ?? "").isEmpty {

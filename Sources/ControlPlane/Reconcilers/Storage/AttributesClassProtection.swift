@@ -25,7 +25,7 @@ public struct AttributesClassProtection: Reconciler {
     }
     let isUsed = [Kind.persistentVolume, .persistentVolumeClaim].contains { kind in
       view.contains(kind) { user in
-        // A volume has the same field in its spec.
+        // A PersistentVolume has the same field in its spec, so this type is used for both.
         let claim = CoreV1.PersistentVolumeClaim(user)
         return [
           claim.spec.volumeAttributesClassName, claim.status.currentVolumeAttributesClassName,

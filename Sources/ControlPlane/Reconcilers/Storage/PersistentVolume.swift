@@ -37,7 +37,7 @@ struct PersistentVolume {
   var provisioner: String? { meta.annotations[Self.provisionerAnnotation] }
   var isFree: Bool { spec.claimRef == nil }
   var claimKey: ObjectKey? { spec.claimRef.flatMap(ObjectKey.init(claim:)) }
-  /// Empty if the volume is free, or is reserved for any claim of a given name.
+  /// The uid in `claimRef`. Empty if the volume is free, or is reserved by claim name only.
   var claimUID: String { spec.claimRef?.uid ?? "" }
   private var accessModes: [String] { spec.accessModes }
 

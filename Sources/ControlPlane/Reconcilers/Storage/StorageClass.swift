@@ -11,7 +11,7 @@ struct StorageClass {
 
   var fields: StorageV1.StorageClass { StorageV1.StorageClass(object) }
   var provisioner: String { fields.provisioner }
-  /// False for a class whose volumes are all created manually.
+  /// Whether the class has a provisioner. False if all its volumes are created manually.
   var provisions: Bool { provisioner != "kubernetes.io/no-provisioner" }
   var waitsForConsumer: Bool { fields.volumeBindingMode == "WaitForFirstConsumer" }
 

@@ -55,7 +55,8 @@ public struct StorageProtection: Reconciler {
         || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
       return isUsed ? .nothing : Self.planFinalizerRemoval(object, named: Self.claimFinalizer, in: view)
     case .persistentVolume:
-      // The phase is updated one write after the binding.
+      // Check the claim too, because the volume's phase is only updated in the write after the
+      // binding.
       let volume = PersistentVolume(object)
       let isBound =
         volume?.phase == "Bound" || volume?.reservingClaim(in: view)?.volumeName == key.name

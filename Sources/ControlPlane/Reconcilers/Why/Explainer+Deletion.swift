@@ -65,8 +65,8 @@ extension Explainer {
       ?? Explanation(newestWarningMessage(about: object) ?? "the \(owner) reconciler has not finished yet")
   }
 
-  /// Explains the object that is least likely to be deleted without intervention. Nil for an empty
-  /// namespace.
+  /// Explains the object in the namespace that is least likely to be deleted without intervention.
+  /// Returns nil for an empty namespace.
   private func explainRemainingContent(in namespace: StoredObject, visited: Set<StoreKey>) -> Explanation?
   {
     let kinds = (Kind.all + view.types.customKinds).filter(\.isNamespaced)

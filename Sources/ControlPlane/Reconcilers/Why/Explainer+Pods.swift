@@ -62,7 +62,8 @@ extension Explainer {
     }
     guard unready.isRunning else {
       let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
-      // The node only sees that it cannot mount a volume. The cause is reported by others.
+      // The node only reports that it cannot mount a volume. Events from other components report
+      // the cause.
       let attachment = newestEvent(
         about: pod, reasons: ["FailedAttachVolume", "SuccessfulAttachVolume"])
       let volumeCause =

@@ -113,7 +113,7 @@ extension Explainer {
     let slices = view.objects(.endpointSlice, in: service.meta.namespace).filter {
       $0.meta.labels["kubernetes.io/service-name"] == service.meta.name
     }.map { DiscoveryV1.EndpointSlice($0) }
-    // A pod is an endpoint once for each family.
+    // A pod has one endpoint for each IP family, so count each family separately.
     let counts = Dictionary(grouping: slices, by: \.addressType).values.map { slices in
       Set(slices.flatMap(\.endpoints).filter { $0.conditions.ready != false }.map(\.addresses))
         .count

@@ -64,7 +64,8 @@ extension Explainer {
     if !isPartial, let admissionFailure = explainAdmissionFailure(ofPodOf: workload, missing: missing) {
       return admissionFailure
     }
-    // A webhook's decision is only known from a real attempt.
+    // A webhook's rejection is only known from the controller's real attempt, which this condition
+    // reports.
     if let failure = status.conditions["ReplicaFailure"]?.message {
       return Explanation("its new pods are rejected", formatAsClause(of: failure))
     }

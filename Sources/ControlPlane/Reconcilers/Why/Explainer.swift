@@ -131,7 +131,8 @@ public struct Explainer {
       suggestion: "free up \(formatList(active.map(\.1))) on its host")
   }
 
-  /// Returns the message of the newest warning about an object, of one of these reasons if any.
+  /// Returns the message of the newest warning about an object. If `reasons` is not empty, only
+  /// warnings with those reasons count.
   func newestWarningMessage(about object: StoredObject, reasons: [String] = []) -> String? {
     newestEvent(about: object, type: "Warning", reasons: reasons).map { formatAsClause(of: $0.message) }
   }

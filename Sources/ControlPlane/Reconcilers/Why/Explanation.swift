@@ -38,12 +38,12 @@ public struct Explanation: Equatable, Sendable {
   }
 }
 
-/// Returns `1 pod` or `3 pods`.
+/// Formats a count with its noun, such as `1 pod` or `3 pods`.
 func pluralize(_ count: some BinaryInteger, _ noun: String) -> String {
   "\(count) \(noun)\(count == 1 ? "" : "s")"
 }
 
-/// Returns `a, b and c`.
+/// Joins items in the form `a, b and c`.
 func formatList(_ items: [String]) -> String {
   guard let last = items.last, items.count > 1 else { return items.joined() }
   return items.dropLast().joined(separator: ", ") + " and " + last

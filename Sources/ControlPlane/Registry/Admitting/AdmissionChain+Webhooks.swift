@@ -17,7 +17,8 @@ extension AdmissionChain {
     notes: inout AdmissionNotes, applyDefaults: Edit = { _ in }, readmit: Edit = { _ in }
   ) throws(Rejection) -> JSONObject? {
     let (policies, webhooks) = (view.admission.mutatingPolicies.bound, view.admission.mutating)
-    // The steps that have seen the current object, and must be reinvoked if it changes.
+    // The indexes of the policies and webhooks that have seen the current object, and must be
+    // reinvoked if it changes.
     var current: [Int] = []
     var outdated: Set<Int> = []
     for round in 0...1 {

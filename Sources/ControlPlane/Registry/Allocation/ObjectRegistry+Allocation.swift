@@ -59,8 +59,9 @@ extension ObjectRegistry {
     for key in ServiceAllocations(CoreV1.Service(object).spec).keys {
       transaction.writes.append(.delete(key: key))
     }
-    // A later Service of this name must not route to these addresses. Only here is it known that
-    // manually created Endpoints have lost their Service, rather than waiting for one.
+    // A later Service with this name must not route to the old addresses. The Endpoints are deleted
+    // here because a controller could not tell whether manually created Endpoints have lost their
+    // Service or are waiting for one.
     let endpoints = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     transaction.writes.append(.delete(key: .object(endpoints)))
   }

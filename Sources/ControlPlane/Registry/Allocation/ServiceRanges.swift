@@ -18,8 +18,8 @@ public struct ServiceRanges: Equatable, Sendable {
   /// agree without configuration.
   public static let published = ObjectKey(.serviceCIDR, name: "kubernetes")
 
-  /// Addresses are only allocated from this many at the start of a range, because a /64 is too
-  /// large to scan.
+  /// The number of addresses at the start of a range that can be allocated. It is limited because a
+  /// /64 is too large to scan.
   private static let allocatableAddressesMax: UInt128 = 1 << 24
 
   /// `network` must be an IPv4 CIDR with at least four addresses, and the ports must be in

@@ -91,7 +91,8 @@ extension Rejection {
       return [ManifestProblem(manifest.source, message)]
     }
     return errors.map { error in
-      // The last applied manifest is stored in an annotation, and is the largest one.
+      // The annotation with the last applied manifest is usually the largest, and so the likely
+      // cause.
       let advice =
         error.type == .tooLong && error.path == "metadata.annotations"
         ? "; client-side apply stores the manifest in an annotation, so use --server-side" : ""
@@ -102,7 +103,8 @@ extension Rejection {
       guard error.type == .invalid || error.type == .unsupported, let value = error.value,
         let cause = manifest.source.cause(ofBadValueAt: error.path, isName: true)
       else { return problem }
-      // A map may have other entries, so the cause must also appear in the rejected value.
+      // The path may refer to a map with several entries, so use the cause only if its text appears
+      // in the rejected value.
       let quoted = GoStringFormatting.quoted(cause.found).dropFirst().dropLast()
       return value.contains(cause.found) || value.contains(quoted)
         ? problem.withRootCause(of: cause) : problem

@@ -185,7 +185,7 @@ public struct ManifestApplyPlanner: Sendable {
     var problems: [ManifestProblem] = []
     var view = view
     var context = context
-    // Higher than every revision in the view, like the store's next revisions.
+    // Start above every revision in the view, as the store's next revisions would.
     var revision = Int64.max / 2
     for manifest in manifests {
       if let account = missingServiceAccount(of: manifest, in: view) {

@@ -216,7 +216,7 @@ public struct ManifestReader: Sendable {
     } else if meta?["namespace"] != nil {
       object.editMember("metadata") { $0["namespace"] = nil }
     }
-    // Both become part of a store key, so they must not contain a slash.
+    // The name and the namespace become part of a store key, so they must not contain a slash.
     for (path, text) in [("metadata.name", name), ("metadata.namespace", namespace)]
     where text.contains(byte: "/") {
       problems.append(

@@ -56,8 +56,9 @@ struct ManifestText: Sendable {
   // MARK: - Causes
 
   /// Finds the cause of a YAML syntax error. Also searches the previous line, because the parser
-  /// notices the end of a value late. Only checks positions where YAML syntax can occur, so not a
-  /// dash inside a string. `${A}` is valid YAML.
+  /// often detects an error only on the next one. Checks only positions where YAML syntax can
+  /// occur, so a dash inside a string is not reported. `${A}` is not reported either, because it is
+  /// valid YAML.
   func cause(ofSyntaxErrorAt position: TextPosition) -> RootCause? {
     for line in [position.line, position.line - 1] where line > 0 {
       let start = TextPosition(line: line, column: 1)
@@ -139,7 +140,8 @@ struct ManifestText: Sendable {
 
   private typealias Template = (opening: String, closing: String, advice: String)
 
-  /// Template delimiters. The last form is valid YAML in any position.
+  /// Template delimiters, with advice for each. The last form, `${...}`, never causes a YAML syntax
+  /// error.
   private static let templates: [Template] = [
     ("{{", "}}", "render the file first, for example with 'helm template'"),
     ("{%", "%}", "render the file first"), ("<%", "%>", "render the file first"),

@@ -59,7 +59,8 @@ public enum CRDLifecycle {
     updated.status.json["acceptedNames"] = outcome.accepted.json
     let json = updated.json
     guard json["status"] != before["status"] else { return .nothing }
-    // If a conflicting CRD is granted the same name concurrently, it changes and fails its guard.
+    // Guard on the CRDs that request the same names, so that the transaction fails if one of them
+    // is granted a name concurrently.
     let conflicting = group.filter {
       $0 !== definition && $0.requested.overlaps(definition.requested)
     }
@@ -112,8 +113,9 @@ public enum CRDLifecycle {
       in: &definition, at: now)
   }
 
-  /// No object is missed: each write of a custom object compares its CRD, and the kind only counts
-  /// as empty in a view that has reached the CRD's deletion.
+  /// Plans the deletion of a CRD's objects, and then the removal of its finalizer. No object is
+  /// missed: each write of a custom object compares its CRD, and the kind only counts as empty in a
+  /// view that has reached the CRD's deletion.
   private static func planDeletion(
     _ object: StoredObject, _ resource: CustomResource?, in view: ClusterView, at now: WallTime
   ) -> ReconcilePlan {
@@ -137,7 +139,8 @@ public enum CRDLifecycle {
       guard view.syncedRevision >= object.modRevision else {
         return .waiting(for: object.modRevision)
       }
-      // The garbage collector needs the CRD to recognize that their owners are deleted.
+      // Wait for the dependents of the deleted objects. The garbage collector needs the CRD to
+      // recognize that their owners are deleted.
       guard view.orphans(of: kind).isEmpty else { return ReconcilePlan(requeueAfter: .milliseconds(100)) }
     }
     json.editMember("metadata") {

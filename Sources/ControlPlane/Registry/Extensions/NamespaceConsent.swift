@@ -5,7 +5,8 @@ public import ReconcilerKit
 
 /// Admission of the extensions that a namespace must allow with a label.
 public enum NamespaceOptInAdmission {
-  /// Rejects a pod or pod template with such an annotation that is new or changed.
+  /// Rejects a pod or pod template with a new or changed annotation that its namespace has not
+  /// allowed.
   static func checkAnnotationsAllowed(
     _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView
   )
@@ -28,8 +29,8 @@ public enum NamespaceOptInAdmission {
     }
   }
 
-  /// Rejects a command that chooses its user in a container whose user or group is set in the pod.
-  /// An admission policy may rely on those fields.
+  /// Rejects an exec command that specifies its own user if the pod sets the container's user or
+  /// group, unless the namespace allows it. An admission policy may rely on those fields.
   public static func checkUserOverride(
     command: [String], inContainer name: String, of pod: StoredObject, in view: ClusterView
   ) throws(Rejection) {
@@ -42,7 +43,8 @@ public enum NamespaceOptInAdmission {
       || spec.allContainers.filter { $0.name == name }.compactMap(\.securityContext)
         .contains { $0.runAsUser != nil || $0.runAsGroup != nil }
     let labels = view[ObjectKey(.namespace, name: pod.meta.namespace)]?.meta.labels ?? [:]
-    // A namespace that `keelson compose` has created belongs to the project's author.
+    // Allowed by default in a namespace that `keelson compose` created, because that namespace
+    // belongs to the project's author.
     let isAllowed = labels[label].map { $0 == "true" } ?? (labels[projectLabel] != nil)
     guard setsIdentity, !isAllowed else { return }
     throw .forbidden(

@@ -32,8 +32,9 @@ public enum DefaultPodSecurity {
 }
 
 extension StoredObject {
-  /// Whether this namespace has no default level: `kube-system`, and those of add-ons, except the
-  /// two in which add-ons run their users' tasks.
+  /// Whether the default Pod Security level does not apply to this namespace. This is true for
+  /// `kube-system` and the namespaces of add-ons, except `marathon` and `mesos`, which run their
+  /// users' tasks.
   public var isSystemNamespace: Bool {
     meta.name == DefaultPodSecurity.key.name
       || meta.labels["keelson.dev/addon"] != nil && !["marathon", "mesos"].contains(meta.name)

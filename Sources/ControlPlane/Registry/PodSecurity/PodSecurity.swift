@@ -83,7 +83,8 @@ enum PodSecurity {
     }
     guard let old else { return }
     notes.warnings += warnings(aboutDefaultOf: new, replacing: old, view)
-    // Pods may be older than the default level, so a namespace's first level is always checked.
+    // Always check existing pods when a namespace first gets its own level, because they may have
+    // been created before the default level was set.
     let hadLevel = old.meta.labels[PodSecurityLabels.prefix + "enforce"] != nil
     let hasLevel = new.meta.labels[PodSecurityLabels.prefix + "enforce"] != nil
     let (now, was) = (labels.enforce, hasLevel && !hadLevel ? SecurityStandard() : before.enforce)

@@ -6,7 +6,7 @@ import ReconcilerKit
 /// A level of the Pod Security Standards, as one release of Kubernetes defined it.
 struct SecurityStandard: Equatable, CustomStringConvertible {
   var level = Level.privileged
-  /// The x of `v1.x`, or nil for `latest`.
+  /// The minor version, such as 25 for `v1.25`, or nil for `latest`.
   var minorVersion: Int?
 
   enum Level: String, CaseIterable { case privileged, baseline, restricted }

@@ -39,7 +39,8 @@ public struct ImageManifest: Equatable, Sendable {
           "only manifest schema version 2 is supported; push the image again with a newer tool")
     }
     if let entries = document["manifests"]?.array {
-      // Otherwise one digest could mean different images to different programs.
+      // Reject a document that is both an index and a manifest, because one digest could then mean
+      // different images to different programs.
       guard document["layers"] == nil else {
         throw .malformed(
           subject, reason: "it has the fields of both an image index and an image manifest")

@@ -38,7 +38,8 @@ public struct Platform: Equatable, Sendable, CustomStringConvertible {
     return compatibilityRank(of: other)
   }
 
-  /// Only images of a fallback architecture have a higher rank.
+  /// The rank of an index entry without a platform. Only images for a fallback architecture rank
+  /// worse.
   static let unspecifiedRank = 500
 }
 

@@ -43,6 +43,7 @@ public struct MetadataLayerPlan {
     }
     var entries: [TarPath: TarEntry] = [:]
     for layer in layers.indices {
+      // The metadata layer must also contain the lowest layer's directories that have whiteouts:
       // overlayfs omits whiteouts from a listing only if several layers have the directory.
       // containerd creates no whiteouts in the lowest layer.
       let listed = layer == 0 ? layers[0].properties.filter { $0.value.hasWhiteouts } : [:]

@@ -11,7 +11,7 @@ public struct AgentConfiguration: Sendable {
   public var backoff: RestartBackoff
   /// The executable whose `pod-supervisor` subcommand is started for each pod.
   public var executable: String
-  /// If nil, the node does not serve logs.
+  /// The settings of the kubelet API port. If nil, the node does not serve logs.
   public var agentPort: AgentPortConfiguration?
   /// The default runtime class, for pods that do not specify one.
   public var runtime = RuntimeClass.process

@@ -44,8 +44,8 @@ extension NodeAgent {
     return resources.podPIDLimit(capacity: capacity)
   }
 
-  /// Applies the reservations to the parent cgroup of all pods. It exists only while there are
-  /// pods, so this is repeated when a container starts.
+  /// Applies the resource reservations to the parent cgroup of all pods. That cgroup exists only
+  /// while there are pods, so this is repeated when a container starts.
   func limitParentCgroup() {
     for setting in parentCgroupSettings {
       do throws(Errno) {

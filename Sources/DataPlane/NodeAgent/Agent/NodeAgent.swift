@@ -78,7 +78,8 @@ public final class NodeAgent {
     agent.allowsHostProcesses = configuration.allowsHostProcesses
     agent.securityModules = Self.prepareSecurityModules(logger: logger)
     agent.podPIDsMax = try Self.podPIDLimit(configuration.resources)
-    // While one pod start waits for the disk, the status reports of earlier ones keep the CPU busy.
+    // Allow concurrent starts, so that the CPU can process status reports for earlier pods while
+    // one start waits for the disk.
     agent.startsMax = max(2, Machine.processorCount)
     agent.volumeCheckInterval = .seconds(5)
     agent.entropy = Machine.randomUInt64()
@@ -96,8 +97,8 @@ public final class NodeAgent {
         ? try NetworkPolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
       self.policies = policies
       try Files.makeDirectories(configuration.podsDirectory)
-      // Otherwise all pods share one block group, where allocating an inode must skip all recently
-      // deleted ones.
+      // Spread the pod directories over the file system's block groups. Otherwise all pods share
+      // one group, where allocating an inode must skip all recently deleted ones.
       Files.markAsTopDirectory(in: configuration.podsDirectory)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
@@ -208,7 +209,8 @@ public final class NodeAgent {
     policies.start(
       with: pods.map { pod in
         let directory = PodDirectory("\(configuration.podsDirectory)/\(pod.uid)")
-        // After a reboot, another pod may get these addresses.
+        // Ignore the addresses of a pod whose sandbox was lost in a reboot, because another pod may
+        // get them.
         let isStale = PodNetwork.hasLostSandbox(directory)
         return (pod, isStale ? [] : PodNetwork.addresses(of: directory))
       })

@@ -41,7 +41,7 @@ extension NodeDirectory {
       do throws(HostFailure) {
         try network.detach(pod)
       } catch {
-        // A CNI plugin whose daemon ran as a pod would never succeed.
+        // Continue anyway, because a CNI plugin whose daemon ran as a pod can no longer succeed.
         result.networkFailures.append(HostFailure("pod \(pod.uid): \(error.message)"))
       }
       try VolumeDirectories(pod).unmountAll()

@@ -21,14 +21,15 @@ public struct NodeDirectory: Sendable {
       defer { extendLifetime(directory) }
       return NodeDirectory(try Files.linkTarget(directory.procPath))
     } catch {
-      // The next use of the directory fails too, and reports the error.
+      // Ignore the error. The next use of the directory fails too, and reports it.
       return self
     }
   }
 
   var podsPath: String { path + "/pods" }
   var volumesPath: String { path + "/volumes" }
-  /// Exists only if the node does not use the host's `/var/lib/kubelet`.
+  /// The node's own kubelet directory. It exists only if the node does not use the host's
+  /// `/var/lib/kubelet`.
   var kubeletPath: String { path + "/kubelet" }
   /// The file that stores the ID of the node's heartbeat lease for the next start.
   var leasePath: String { path + "/lease" }

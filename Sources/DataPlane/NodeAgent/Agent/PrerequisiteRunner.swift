@@ -21,10 +21,11 @@ final class PodPrerequisiteRunner {
   private var startedPlugins: NodePlugins?
   private let logger: Logger
   private let setupPool: WorkerPool
-  /// Removals and measurements block in the kernel or walk large trees, so they must not delay pod
-  /// starts.
+  /// A separate pool for removals and measurements, which block in the kernel or walk large trees
+  /// and must not delay pod starts.
   private let cleanupPool: WorkerPool
-  /// Expanding a volume may take minutes, which must not delay the pods that do not use it.
+  /// A separate pool for volume operations. Expanding a volume may take minutes, which must not
+  /// delay the pods that do not use it.
   private let volumePool: WorkerPool
   private let warmer: CgroupMigrationWarmUp
   private let deliver: (_ uid: String, PrerequisiteEvent) -> Void
@@ -33,7 +34,7 @@ final class PodPrerequisiteRunner {
   private var layerCleanupTimer: RepeatingTimer?
   private var unusedLayers: [String: Int] = [:]
 
-  /// The same interval as the proxy's check for drift.
+  /// The repair interval, which equals that of the proxy's check for drift.
   private static let repairInterval = Duration.seconds(10)
 
   init(

@@ -138,7 +138,7 @@ final class SupervisorProcesses {
       guard let status = try ProcessStatus.read(pid: process.pid) else { return true }
       return status.startTicks != process.startTicks || status.isZombie && status.threadCount <= 1
     } catch {
-      // The next check reads it again.
+      // Assume that the process is still running. The next check reads its status again.
       return false
     }
   }

@@ -11,7 +11,7 @@ final class ClaimPreparer: Sendable {
   private let node: NodeDirectory
   private let client: PluginClient
   private let registry: LoopBound<PluginRegistry>
-  /// Held from reading the pods' files until one is written.
+  /// Held from reading the pods' `claims` files until one of them has been written.
   private let recordsLock = Guarded(false)
   /// Held while a driver is called, so that a shared claim is not prepared and unprepared
   /// concurrently.
@@ -27,12 +27,14 @@ final class ClaimPreparer: Sendable {
   func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostFailure) -> [String] {
     guard !uses.isEmpty else { return [] }
     let claims = uses.map(\.claim)
-    // A pod whose driver has never registered must not wait for that driver when it is deleted.
+    // Check the drivers before recording the claims, so that deleting the pod does not wait for a
+    // driver that never registered.
     for name in Set(claims.flatMap(\.drivers)).sorted() { _ = try findDriver(named: name) }
     try recordsLock.withLock { _ throws(HostFailure) in
       guard try Self.readClaims(of: pod) != claims else { return }
       for other in try self.readAllClaims(excluding: pod) {
-        // The scheduler reuses the devices of a force-deleted pod while it may still run.
+        // Check for conflicts, because the scheduler reuses the devices of a force-deleted pod
+        // while that pod may still be running.
         guard let device = claims.lazy.compactMap({ $0.conflictingDeviceName(with: other) }).first else {
           continue
         }
@@ -73,7 +75,8 @@ final class ClaimPreparer: Sendable {
     }
   }
 
-  /// A claim has at most 32 drivers.
+  /// Runs `body` while holding the locks of these drivers. The recursion is bounded, because a
+  /// claim has at most 32 drivers.
   private func withDriverLocks(of names: ArraySlice<String>, _ body: () throws(HostFailure) -> Void)
     throws(HostFailure)
   {

@@ -6,8 +6,8 @@ import Objects
 
 /// The resources that device plugins provide. Calls block, except for `resources`.
 ///
-/// The names are stored on disk. After a restart, a pod must wait for the plugin instead of
-/// starting without its devices.
+/// The resource names are stored on disk, so that after a restart a pod waits for the plugin
+/// instead of starting without its devices.
 final class DevicePlugins: Sendable {
   private let file: String
   private let known: Guarded<Set<String>>

@@ -21,7 +21,8 @@ final class DevicePluginRegistrationServer: HTTPServerDelegate {
   ) throws(Errno) {
     directory = kubelet.translateToHostPath(KubeletPath.devicePlugins)
     (self.plugins, self.workers, self.loop, self.logger) = (plugins, workers, loop, logger)
-    // Plugins register again when their socket is removed, or when this one is created.
+    // Remove the old sockets. Plugins register again when their own socket is removed, or when
+    // `kubelet.sock` is created.
     for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
       try ignoringErrno(.notFound) { () throws(Errno) in
         if try Files.status(path, followLinks: false).kind == .socket { try Files.remove(path) }

@@ -34,7 +34,8 @@ enum HugePagePools {
       if let failure = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group)).first {
         throw failure.cause
       }
-      // With the limit on reservations, mmap(2) fails. Otherwise a later access would get SIGBUS.
+      // Also limit reservations (`rsvd`), so that mmap(2) fails instead of a later access causing
+      // SIGBUS.
       for size in sizes {
         for kind in ["", "rsvd."] {
           let name = "hugetlb.\(HugePages.cgroupPageSizeName(pageBytes: size)).\(kind)"

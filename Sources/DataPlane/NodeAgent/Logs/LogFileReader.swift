@@ -4,7 +4,7 @@ import Linux
 /// Reads the log of one container attempt, from its oldest rotated file to the end of its current
 /// file. It continues across rotations.
 final class LogFileReader {
-  /// The current file, which is not a link.
+  /// The path of the current log file, with links resolved.
   private let path: String
   private var file: OpenLogFile?
   private var offset: UInt64 = 0
@@ -32,7 +32,8 @@ final class LogFileReader {
     try ignoringErrno(.notFound) { () throws(Errno) in try OpenLogFile(path) }
   }
 
-  /// Oldest first. Call it after opening the current file, so that a rotation skips no file.
+  /// Returns the rotated files, oldest first. Call it after opening the current file, so that no
+  /// file is skipped if a rotation happens in between.
   private func rotatedFiles() throws(Errno) -> [(path: String, status: FileStatus)] {
     var files: [(path: String, status: FileStatus)] = []
     for path in try PodLogFiles.rotatedFiles(of: path) {
@@ -102,7 +103,7 @@ final class LogFileReader {
     if let index = newer.lastIndex(where: { $0.status.inode == file?.inode }) {
       newer.removeFirst(index + 1)
     } else if let modified = try file?.descriptor.status().modifiedNanoseconds {
-      // The open file was deleted.
+      // The open file was deleted, so find the newer files by modification time.
       newer.removeAll { $0.status.modifiedNanoseconds <= modified }
     }
     for rotated in newer {

@@ -54,7 +54,7 @@ struct PodLogFiles {
   /// The pod's location in `/var/log/pods`, if that directory exists and belongs to this pod.
   var ownedLocation: PodLogSettings.Location? {
     settings.location.flatMap { location in
-      // A power failure can leave the file empty.
+      // An empty owner is accepted, because a power failure can leave the `.owner` file empty.
       Self.owningPodDirectory(of: location.directory).flatMap {
         $0.isEmpty || $0 == location.owner ? location : nil
       }
@@ -76,7 +76,7 @@ struct PodLogFiles {
     {
       throw .noSpace
     }
-    // A static pod has the same UID each time that it is created.
+    // Remove any old log first, because a static pod has the same UID each time that it is created.
     try Self.removeLog(file)
     try Self.openForAppending(file).close()
     try Files.makeDirectories(Files.directory(of: link))
@@ -94,7 +94,7 @@ struct PodLogFiles {
     guard let location = location(of: file) else { return }
     let link = "\(Self.linksDirectory)/\(location.linkName(container: container, id: id))"
     try Self.makePublicDirectory(Self.linksDirectory)
-    // Truncated names of different attempts are equal.
+    // Remove the link of an earlier attempt, whose name can be the same after truncation.
     if Self.resolveLogPath(link).hasPrefix(bytes: Files.directory(of: file) + "/") {
       try Files.remove(link)
     }
@@ -132,7 +132,8 @@ struct PodLogFiles {
     try Self.makePublicDirectory(Files.directory(of: file))
   }
 
-  /// Pods that mount `/var/log` can replace the file with a link or a FIFO.
+  /// Opens a log file for appending. The file is untrusted, because pods that mount `/var/log` can
+  /// replace it with a link or a FIFO.
   private static func openForAppending(_ path: String) throws(Errno) -> FileDescriptor {
     let file = try Files.open(path, [.write, .create, .append, .noFollow, .nonblocking])
     try Files.setMode(file.procPath, 0o640)
@@ -169,7 +170,7 @@ struct PodLogFiles {
   /// Removes a pod's directory in `/var/log/pods`, and the links to its files.
   static func removeLogDirectory(shared directory: String, linkPrefix: String = "") throws(Errno) {
     try removeLinks(into: directory, prefix: linkPrefix) { _ in true }
-    // The owner is removed last, so that an interrupted removal can be repeated.
+    // The `.owner` file is removed last, so that an interrupted removal can be repeated.
     for name in try listEntryNames(in: directory) where name != ".owner" {
       try Mounts.removeTree("\(directory)/\(name)")
     }

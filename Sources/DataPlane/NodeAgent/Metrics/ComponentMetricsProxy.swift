@@ -12,7 +12,7 @@ struct ComponentMetricsProxy {
   /// In a single-host cluster, the proxy and the DNS server listen on the node's address.
   private let nodeAddress: String
 
-  /// The raw values are the subcommands.
+  /// A component whose metrics can be fetched. The raw value is the name of its subcommand.
   enum Component: String {
     case proxy, dns, scheduler
     case controllerManager = "controller-manager"

@@ -12,10 +12,10 @@ final class CNIMonitor {
   private let loop: EventLoop
   private let logger: Logger
   private let record: (PodEventRecord) -> Void
-  /// Has two threads, so that a slow GC or CHECK does not delay STATUS.
+  /// The worker pool. It has two threads, so that a slow GC or CHECK does not delay STATUS.
   private let workers: WorkerPool
   private var timer: RepeatingTimer?
-  /// Each is nil while its operation runs.
+  /// When to run STATUS and maintenance next. Each time is nil while its operation is running.
   private var statusDue: Instant? = Machine.now()
   private var maintenanceDue: Instant? = Machine.now()
 
@@ -23,7 +23,8 @@ final class CNIMonitor {
   private static let statusInterval = Duration.seconds(5)
   private static let maintenanceInterval = Duration.seconds(300)
 
-  /// Blocks for the first STATUS, so that a restart of the agent does not make the node NotReady.
+  /// Blocks until the first STATUS call returns, so that a restart of the agent does not make the
+  /// node NotReady.
   init(
     _ network: PodNetwork, loop: EventLoop, logger: Logger,
     record: @escaping (PodEventRecord) -> Void

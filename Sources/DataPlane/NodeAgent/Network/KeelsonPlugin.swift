@@ -111,7 +111,8 @@ public struct KeelsonCNIPlugin {
       name: PodLink.hostInterfaceName(for: Hex.encode(Digest.hash(Bytes(name), .sha256))),
       podInterface: key.interfaceName, ports: try request.parsePortMappings())
     return try withLock { () throws(HostFailure) in
-      // A host port of a container that no longer exists must not lead to a reused address.
+      // First remove the attachments of containers that no longer exist, so that their host ports
+      // cannot forward to a reused address.
       try removeAttachments { _ in false }
       guard try Self.findInterface(link.name) == nil,
         try Self.findInterface(link.podInterface, in: request.namespace) == nil

@@ -11,7 +11,8 @@ struct PodNameResolver {
   let family: IPFamily
 
   private static let timeout = Duration.seconds(1)
-  /// A size limit, because the pod can write both files.
+  /// The size limit for `hosts` and `resolv.conf`. It is needed because the pod can write to both
+  /// files.
   private static let fileBytesMax = 1 << 20
 
   func resolve(_ name: String) throws(Errno) -> NetworkProbe.Response {
@@ -34,7 +35,8 @@ struct PodNameResolver {
         let found = try queryAddresses(of: candidate, at: SocketAddress(server, port: 53))
         guard found.isEmpty else { return NetworkProbe.Response(found.map(\.description)) }
       } catch {
-        // A server that has already responded is up, and is only waiting for its upstreams.
+        // Report a failure only for the first name. A server that has already responded is up, and
+        // is only waiting for its upstream servers.
         let reason = "the DNS server \(server) is not responding: \(error.description.lowercased())"
         return NetworkProbe.Response(failure: index > 0 ? nil : reason)
       }

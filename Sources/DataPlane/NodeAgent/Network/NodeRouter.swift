@@ -15,7 +15,7 @@ import NodeNetworkCore
 ///     keelson-node-…   a `NodeRouting` for each range that the node has used
 ///     last-address     where the search for a free address resumes; `last-address-v6` for IPv6
 final class NodeRouter: Sendable {
-  /// One for each IP family.
+  /// The routing configuration of each IP family.
   private let routings: [NodeRouting]
   /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
   private let pluginRoutings: [NodeRouting]
@@ -71,7 +71,7 @@ final class NodeRouter: Sendable {
   /// it the node's rules and the MTU.
   func adoptConnectedPod(_ link: PodLink, addresses: [IPAddress], namespace: String) throws(HostFailure) {
     for routing in routings where addresses.contains(where: routing.range.contains) {
-      // A running pod must not fail while the old rules exist.
+      // Ignore errors, because a running pod must not fail as long as the old rules still exist.
       try? prepareHost(for: routing)
     }
     try restoreTables(for: addresses)
@@ -200,7 +200,7 @@ final class NodeRouter: Sendable {
 
   private func allocateAddress(of range: IPRange, for pair: VethPair) throws(HostFailure) -> IPAddress
   {
-    // The address of a pod whose route was deleted is not free.
+    // Exclude the addresses of connected pods, which are in use even if their routes were deleted.
     let used = connected.withLock { Set($0.values.flatMap(\.addresses)) }
     return try prepared.withLock { _ throws(HostFailure) in
       let lastPath = directory + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
@@ -226,7 +226,8 @@ extension NFTable {
 }
 
 extension NodeRouting {
-  /// Without this route, packets for a deleted pod would be sent to the default gateway.
+  /// The route that makes unused pod addresses unreachable. Without it, packets for a deleted pod
+  /// would be sent to the default gateway.
   fileprivate var unreachable: NetworkRoute {
     var route = NetworkRoute(to: range)
     route.kind = .unreachable

@@ -6,7 +6,7 @@ import NodeAgentCore
 extension PodNetwork {
   struct MaintenanceResult: Sendable {
     var failures: [HostFailure] = []
-    /// One for each pod that failed CHECK.
+    /// A warning for each pod that failed CHECK.
     var warnings: [PodEventRecord] = []
   }
 

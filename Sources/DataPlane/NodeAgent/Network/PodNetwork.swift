@@ -145,7 +145,8 @@ public final class PodNetwork: Sendable {
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
     {
-      // The links are optional, because the pod must keep running on a full disk.
+      // Ignore errors, because the pod must keep running on a full disk, and it works without these
+      // links.
       try? resolvers.addLinks(podSandbox, of: attachment.pod, addresses: result.addresses)
     }
     return result.addresses

@@ -18,7 +18,7 @@ final class NetworkPolicyEnforcer {
   private let worker: WorkerPool
   private let cachePath: String
   private var isSaving = false
-  /// The latest contents of the disk cache that have not been saved yet.
+  /// The latest contents of the disk cache, if they have not been saved yet.
   private var unsaved: Bytes??
   /// Commands that are delayed until the given number of cache saves have finished.
   private var delayed: (orders: [IPFamily: PolicyCore.KernelCommand], saves: Int)?

@@ -7,8 +7,9 @@ import Objects
 /// Connects a pod to private subnets.
 ///
 /// Each subnet is a bridge in its own network namespace, so it changes no route of the host. Every
-/// connected pod mounts that namespace in its sandbox, and the kernel removes it with the last
-/// mount. A port is named after its address, so the kernel also rejects duplicates.
+/// connected pod mounts that namespace in its sandbox, and the kernel removes the namespace when
+/// its last mount is removed. Each bridge port is named after the pod's address, so the kernel also
+/// rejects duplicate addresses.
 struct PrivateSubnets {
   let pod: PodDirectory
 
@@ -40,8 +41,9 @@ struct PrivateSubnets {
     }
   }
 
-  /// Frees the addresses, given the names of the sandbox's files. A container of another pod can
-  /// keep the network namespace, and with it the interfaces, for longer.
+  /// Removes the pod's subnet interfaces to free their addresses. `sandboxFiles` lists the names of
+  /// the sandbox's files. The removal is explicit, because a container of another pod can keep the
+  /// network namespace and its interfaces alive.
   static func disconnectPod(_ network: String, sandboxFiles: [String]) throws(Errno) {
     let count = sandboxFiles.count { $0.hasPrefix(bytes: filePrefix) }
     guard count > 0, Mounts.isMountPoint(network) else { return }
@@ -74,7 +76,8 @@ struct PrivateSubnets {
     let peerNamespace = try Files.open(subnetNamespace, .read)
     defer { extendLifetime(peerNamespace) }
     for address in request.candidates {
-      // A replacement pod gets the same MAC address, so the other pods' ARP caches stay valid.
+      // Derive the MAC address from the IP address, so that the other pods' ARP caches stay valid
+      // when the pod is replaced.
       let id = CRC32C.checksum(Bytes(address.octets))
       let hardwareAddress = [0x02, 0x42] + IPAddress(.v4, bits: UInt128(id)).octets
       do throws(Errno) {

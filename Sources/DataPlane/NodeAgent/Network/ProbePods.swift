@@ -14,7 +14,8 @@ public final class NetworkCheckPods: Sendable {
 
   public static let port: UInt16 = 10_260
   private static let linkNames = ["server", "client"].map { PodLink.namePrefix + "-" + $0 }
-  /// The response is larger than a jumbo frame, so that it reveals a wrong MTU.
+  /// The size of the response's padding. It is larger than a jumbo frame, so that the response
+  /// reveals a wrong MTU.
   private static let paddingBytes = 10_000
 
   public static func serverAddress(in range: IPRange) -> IPAddress { range.first }
@@ -40,7 +41,8 @@ public final class NetworkCheckPods: Sendable {
     server = try pod(Self.linkNames[0], at: Self.serverAddress(in: range))
     client = try pod(Self.linkNames[1], at: range.last)
     namespace = server.namespacePath
-    // Ordinary pods must not be able to keep the listening process busy.
+    // Rate-limit connections from ordinary pods, so that they cannot keep the listening process
+    // busy.
     let (mask, table) = (IPv4Address(bits: hostBits), NFTable(name: "probe", family: .v4))
     let script = """
       table ip probe {

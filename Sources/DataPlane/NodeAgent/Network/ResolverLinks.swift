@@ -27,7 +27,8 @@ public struct PodResolvConfLinks: Sendable {
         do throws(Errno) {
           try Files.makeHardLink(link, to: sandbox.resolverPath)
         } catch .crossesDevices, .notFound {
-          // Without the search list, the pod's lookups only take more queries.
+          // The link is optional: without the search list, the pod's lookups only take more
+          // queries.
         }
       }
     }

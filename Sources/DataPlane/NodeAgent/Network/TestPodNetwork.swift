@@ -10,7 +10,8 @@ public final class TestPodNetwork {
   private let directory: String
   private var links: [PodLink] = []
 
-  /// `directory` records the changes to the node. `remove` also undoes those of an earlier process.
+  /// The changes to the node are recorded in `directory`, so that `remove` can also undo those of
+  /// an earlier process.
   public init(_ settings: NetworkSettings, directory: String) {
     router = NodeRouter(settings, nodeDirectory: directory)
     self.directory = directory
@@ -58,8 +59,9 @@ public final class TestPod: Sendable {
 
   /// Opens a TCP connection from this pod, closes it, and waits for the server to close it too.
   ///
-  /// Otherwise the server would retransmit to the removed pod. Once the node has no pod routes, it
-  /// responds with an ICMP redirect, which makes the address unreachable for several minutes.
+  /// Without the wait, the server would retransmit packets to the removed pod. A node that has no
+  /// pod routes left responds to them with an ICMP redirect, which makes the address unreachable
+  /// for several minutes.
   public func connect(to endpoint: IPEndpoint) throws(Errno) {
     let socket = try openConnection(to: endpoint)
     defer { extendLifetime(socket) }

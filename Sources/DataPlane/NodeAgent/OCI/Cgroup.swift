@@ -17,9 +17,9 @@ struct Cgroup: Sendable {
   /// The files to which a process writes to join the cgroup.
   var processFiles: [String] { directories.map { $0 + "/cgroup.procs" } }
 
-  /// The files to which a single-threaded process writes to join the cgroup, in the hierarchies
-  /// that have it. Moving a thread, which cgroup v1 allows, avoids a global lock that blocks every
-  /// fork.
+  /// The files to which a single-threaded process writes to join the cgroup, in each hierarchy in
+  /// which the cgroup exists. Moving a thread, which cgroup v1 allows, avoids a global lock that
+  /// blocks every fork.
   var threadJoinFiles: [String] {
     directories.compactMap { [$0 + "/tasks", $0 + "/cgroup.procs"].first(where: Files.exists) }
   }

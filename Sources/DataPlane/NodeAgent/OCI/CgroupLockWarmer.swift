@@ -13,14 +13,15 @@ final class CgroupMigrationWarmUp: Sendable {
   private let deadline = Guarded<Instant?>(nil)
 
   private static let warmDuration = Duration.milliseconds(25)
-  /// Shorter than an RCU grace period.
+  /// The pause between two moves. It is shorter than an RCU grace period.
   private static let pauseMilliseconds: Int32 = 6
 
   init() throws(Errno) {
     worker = try WorkerPool(threads: 1)
   }
 
-  /// Starts or extends the no-op moves for as long as runc may need to reach its own move.
+  /// Starts or extends the no-op moves, so that they continue until runc is likely to have moved
+  /// the container's process into its cgroup.
   func startOrExtendNoOpMoves() {
     let isMoving = deadline.withLock { deadline in
       defer { deadline = Machine.now() + Self.warmDuration }
@@ -39,7 +40,7 @@ final class CgroupMigrationWarmUp: Sendable {
         try epoll.wait(milliseconds: Self.pauseMilliseconds, into: &events)
       } while !shouldStop()
     } catch {
-      // The container then just starts without this optimization.
+      // After an error, containers simply start without this optimization.
       deadline.withLock { $0 = nil }
     }
   }
@@ -51,8 +52,8 @@ final class CgroupMigrationWarmUp: Sendable {
     }
   }
 
-  /// Looked up for each series of moves, because an administrator may have moved the agent to
-  /// another cgroup.
+  /// Returns the `cgroup.procs` file of this process's cgroup. It is looked up for each series of
+  /// moves, because an administrator may have moved the agent to another cgroup.
   private static func ownCgroupProcsPath() throws(Errno) -> String {
     let lines = try Files.read("/proc/self/cgroup").text.utf8.split(separator: UInt8(ascii: "\n"))
     guard let mount = try ParentCgroup.discover().hierarchy.unifiedMount,

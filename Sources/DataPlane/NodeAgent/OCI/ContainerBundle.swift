@@ -150,9 +150,9 @@ struct ContainerBundle: Sendable {
 
   // MARK: - Files
 
-  /// The directory for the overlay of a pod with a user namespace. The runtime accesses the overlay
-  /// as that namespace's root, which cannot enter the node's directory. Only that user may enter
-  /// this one.
+  /// The mount point of the overlay for a pod with a user namespace. The runtime accesses the
+  /// overlay as that namespace's root user, which cannot enter the node's directory. Only that user
+  /// may enter this directory.
   private var userNamespaceMountPath: String {
     "/run/keelson-" + directory.cgroupName(container: container)
   }

@@ -35,8 +35,8 @@ struct ContainerCgroups: Sendable {
   /// lowers them, after lowering those of the containers.
   func ensurePodCgroup(_ resources: PodResources) throws(HostFailure) {
     if let bytes = resources.total.limits.memoryBytes, bytes < 1 << 20 {
-      // Nothing can start with less, and the kernel's error would not point to the usual cause, a
-      // missing unit.
+      // No container can start with less than 1 MiB, and the kernel's error would not point to the
+      // usual cause, a missing unit.
       throw HostFailure(
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }

@@ -21,7 +21,8 @@ struct ContainerRootFileSystem {
   func mount(layers: [String], users: Sandbox.UserNamespace?, persistentLayer: String? = nil)
     throws(HostFailure)
   {
-    // The kernel rejects duplicate directories, and the higher one hides the lower one anyway.
+    // Keep only the topmost copy of a repeated layer. The kernel rejects duplicate directories, and
+    // that copy hides the lower ones anyway.
     var seen: Set<String> = []
     var lower = layers.reversed().filter { seen.insert($0).inserted }
     // The image store can add one layer of directory metadata to the layers of an image.
@@ -47,7 +48,8 @@ struct ContainerRootFileSystem {
       // An image without layers uses the empty mount point as its lower directory.
       try Self.withDescriptorPaths(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
         names throws(Errno) in
-        // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing.
+        // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing, so
+        // persistent layers do not use it.
         let durability = persistentLayer == nil ? "volatile," : ""
         let options = "upperdir=\(names[0]),workdir=\(names[1]),index=off,\(durability)lowerdir="
         try Mounts.mount(
@@ -93,7 +95,8 @@ struct ContainerRootFileSystem {
           original = try Files.linkTarget(found.procPath)
           let status = try found.status()
           guard status.kind == .directory, original != path else { return false }
-          // A name that is not UTF-8 is changed by decoding, and could then name a symbolic link.
+          // Verify that the decoded path refers to the same directory. Decoding changes a name that
+          // is not valid UTF-8, and the result could be the name of a symbolic link.
           guard try Files.status(original ?? path) == status else { throw .invalid }
         }
         try Files.makeDirectories(source)

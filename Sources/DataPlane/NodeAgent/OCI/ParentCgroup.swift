@@ -13,7 +13,8 @@ struct ParentCgroup: Sendable {
   static let controllers = ["memory", "cpu", "pids"]
   /// cgroup v1 accounts for CPU time in a separate controller, which may be mounted separately.
   static let accountingControllers = controllers + ["cpuacct"]
-  /// Accessible to all users, because the root of a user namespace is not the host's root.
+  /// The mode of the cgroup's directory. All users need access, because the root user of a user
+  /// namespace is not the host's root user.
   private static let mode: UInt32 = 0o755
   private static let attemptsMax = 16
 
@@ -73,12 +74,13 @@ struct ParentCgroup: Sendable {
   func removeIfEmpty() {
     for directory in mounts.map({ $0 + Self.path }) {
       do throws(Errno) {
-        // An earlier release made the cgroup accessible only to root. Its supervisors may still be
-        // running, and would not enable the controllers again.
+        // Keep a cgroup that an earlier release made accessible only to root. That release's
+        // supervisors may still be running, and would not enable the controllers again if they
+        // recreated the cgroup.
         if version == .v2, try Files.status(directory).mode != Self.mode { continue }
         try Files.removeDirectory(directory)
       } catch {
-        // It is already removed, or will be removed together with its last child.
+        // The cgroup is already removed, or will be removed together with its last child.
         continue
       }
     }

@@ -15,7 +15,8 @@ struct PersistentWritableLayers: Sendable {
   let node: NodeDirectory
 
   static let sweepInterval = Duration.seconds(60)
-  /// A controller can delete a pod before it creates the replacement, so removal is delayed.
+  /// The number of sweeps for which an unused layer is kept, because a controller can delete a pod
+  /// before it creates the replacement.
   private static let unusedSweepsMax = 5
 
   private var path: String { node.path + "/container-files" }
@@ -50,7 +51,8 @@ struct PersistentWritableLayers: Sendable {
     }
   }
 
-  /// Records the time, so that the next pod prefers this layer to that of a removed replica.
+  /// Records when the layer was last used, so that the next pod prefers it to the layer of a
+  /// removed replica.
   static func markUsed(of layer: String) {
     // A full disk must not prevent a container from stopping.
     try? Files.open(layer + "/owner", .write).write(Bytes(owner(of: layer)))
@@ -84,7 +86,7 @@ struct PersistentWritableLayers: Sendable {
       for name in ContainerOptions.layerNames(of: json) {
         unused.remove(name)
         for layer in try layerPaths(named: name) where Self.owner(of: layer) == pod.uid {
-          // On a full disk, the sweep must continue.
+          // Ignore errors, because the sweep must continue on a full disk.
           try? Self.record(namespace: Self.namespaceUID(of: json), in: layer)
         }
       }
@@ -95,7 +97,7 @@ struct PersistentWritableLayers: Sendable {
         counts[name] = previousCounts[name, default: 0] + 1
         continue
       }
-      // A pod that arrives now must not get a partly removed layer.
+      // Rename the layer first, so that a new pod cannot get a partly removed layer.
       let removed = "\(path)/.removed-\(Hex.zeroPadded(Machine.randomUInt64()))"
       try Files.rename("\(path)/\(name)", to: removed)
       try Files.removeTree(removed)
@@ -108,7 +110,8 @@ struct PersistentWritableLayers: Sendable {
     return Files.exists(directory) ? try Files.list(directory).map { "\(directory)/\($0)" } : []
   }
 
-  /// Whether the last pod will not start a container again. An unreadable state counts as in use.
+  /// Whether the last pod that used the layer will start no more containers. False if that pod's
+  /// state is unreadable.
   private func isLayerFree(_ layer: String) -> Bool {
     let pod = PodDirectory("\(node.podsPath)/\(Self.owner(of: layer))")
     do {

@@ -14,7 +14,8 @@ struct KubeletDirectory: Sendable {
   private static let subdirectories = [
     "device-plugins", "plugins", "plugins_registry", "pod-resources", "pods",
   ]
-  /// Every kubelet on Linux writes this file at startup, including the kubelet in k3s.
+  /// The file that shows that a kubelet uses the directory. Every kubelet on Linux writes it at
+  /// startup, including the kubelet in k3s.
   static let stateFile = KubeletPath.root + "/cpu_manager_state"
   /// A link to the directory of the node that uses the real directory.
   private static let ownerLink = KubeletPath.root + "/keelson-node"
@@ -82,7 +83,8 @@ struct KubeletDirectory: Sendable {
         // Some drivers remove the mount point, and some leave files in it.
       }
     }
-    // The directories of CSI drivers are shared by volumes, and may be needed again at any moment.
+    // Remove empty ancestors only within a pod's directory. The directories of CSI drivers are
+    // shared by volumes, and may be needed again at any moment.
     var parent = Files.directory(of: target)
     let isPodPath = target.hasPrefix(bytes: path + "/pods/")
     while parent != path + "/pods", (try? Files.removeDirectory(parent)) != nil, isPodPath {
@@ -109,7 +111,7 @@ struct KubeletDirectory: Sendable {
     do throws(Errno) {
       return try claimHostDirectory(for: node)
     } catch .noSpace, .quotaExceeded {
-      // The choice is permanent, so it must not depend on a full disk.
+      // The choice of directory is permanent, so a full disk must not affect it.
       throw .noSpace
     } catch {
       return false

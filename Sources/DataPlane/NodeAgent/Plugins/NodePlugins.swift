@@ -13,7 +13,8 @@ final class NodePlugins {
   }
   let volumes: ExternalVolumeMounter
   let claims: ClaimPreparer
-  /// Each operation may wait for minutes, so there are enough threads for all pods of a node.
+  /// The worker pool. Each operation may wait for minutes, so it has enough threads for all pods of
+  /// a node.
   let workers: WorkerPool
   private let devices: DevicePlugins
   private let watches: DevicePluginWatches

@@ -23,7 +23,8 @@ struct PluginClient: Sendable {
     return GRPCClient(endpoint, loop: loop, settings: settings)
   }
 
-  /// Returns the response. The status `tolerated` counts as an empty response.
+  /// Sends a call and returns the response. An error with the status `tolerated` is returned as an
+  /// empty response.
   @discardableResult
   func send(_ call: PluginCall, to socket: String, tolerating tolerated: GRPCStatusCode? = nil)
     throws(HostFailure) -> PluginMessage

@@ -43,7 +43,7 @@ final class PluginRegistry {
     case device
   }
 
-  /// The same timeout as in the kubelet.
+  /// The time that a DRA driver has to register again after a restart, as in the kubelet.
   private static let driverRestartTime = Duration.seconds(30)
 
   private static let probeInterval = Duration.seconds(5)
@@ -198,7 +198,8 @@ final class PluginRegistry {
     case (.registering(let failures), .failure(let failure)):
       let delay = Self.backoff.restartDelay(restarts: failures + 1)
       sockets[socket] = .failed(failures: failures + 1, retryAt: Machine.now() + delay)
-      // The first attempt can come before the plugin listens.
+      // Log only the second failure, because the first attempt can be made before the plugin is
+      // listening.
       if failures == 1 {
         logger.warn(
           "failed to register a plugin", ["socket": socket.path, "error": failure.message])

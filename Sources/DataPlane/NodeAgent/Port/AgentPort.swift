@@ -95,8 +95,8 @@ final class KubeletAPIServer {
   private func routeRequest(
     _ request: HTTPRequest, path parts: [String], on id: HTTPStreamID
   ) throws(AgentPortError) {
-    // POST, because a user who may only read `nodes/proxy` must not read volumes through an API
-    // server.
+    // Require POST, so that a user with only read access to `nodes/proxy` cannot read volumes
+    // through an API server.
     if request.method == "POST", (2...3).contains(parts.count), parts[0] == "volumes" {
       guard configuration.isAPIServer(request.peer) else {
         throw AgentPortError(.forbidden, "only the control plane can copy volumes\n")

@@ -65,7 +65,7 @@ final class AgentPortAuthorizer {
       case .allow: return finishCheck(id, nil)
       case .reject(let rejection): return finishCheck(id, rejection)
       case .review(let review):
-        // The cache must not keep tokens.
+        // Use a digest as the key, so that the cache does not store tokens.
         let key = Digest.hash(review.call.body, .sha256)
         guard let result = cache.result(for: key, at: Machine.now()) else {
           return send(review, key: key, for: id)

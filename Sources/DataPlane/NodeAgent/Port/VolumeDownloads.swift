@@ -13,7 +13,7 @@ final class VolumeDownloadHandler {
   private let loop: EventLoop
   private let logger: Logger
   private let snapshot: VolumeSnapshot
-  /// It has one thread, so the steps of a download run in order.
+  /// The worker pool. It has one thread, so the steps of a download run in order.
   private let worker: WorkerPool
   private var download: Download?
 
@@ -28,7 +28,8 @@ final class VolumeDownloadHandler {
     init(_ id: HTTPStreamID) { self.id = id }
   }
 
-  /// A client that has lost power must not block later backups.
+  /// The time after which a stalled download is aborted, so that a client that has lost power does
+  /// not block later backups.
   private static let stallTimeout = Duration.seconds(120)
 
   init(server: HTTPServer, node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {

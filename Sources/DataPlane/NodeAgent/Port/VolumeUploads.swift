@@ -20,7 +20,8 @@ final class VolumeUploadHandler {
   private let node: NodeDirectory
   private let loop: EventLoop
   private let logger: Logger
-  /// It has one thread, so the requests and the expiry run in order.
+  /// The worker pool. It has one thread, so requests and the removal of expired archives run in
+  /// order.
   private var worker: WorkerPool?
   private var expiry: LoopTimer?
   private var activeRequests = 0
@@ -88,7 +89,7 @@ final class VolumeUploadHandler {
     else { return nil }
     let reason = query["unlimitedReason"]
     return { () throws(HostFailure) in
-      // The expiry removes the file if this fails.
+      // If this fails, the file is removed when it expires.
       defer { try? Files.remove(archive) }
       guard (try? Files.status(archive).size) == size else {
         throw HostFailure("the uploaded archive is incomplete")

@@ -91,7 +91,8 @@ extension ContainerCall {
 
   fileprivate var isProbe: Bool { [.startup, .readiness, .liveness].contains(purpose) }
 
-  /// A probe failure while the pod was frozen does not indicate the pod's health.
+  /// Returns `frozenOutcome` for a probe that failed while the pod was frozen, because such a
+  /// failure says nothing about the pod's health.
   fileprivate func ignoringFailureWhileFrozen(_ outcome: ContainerCallResult) -> ContainerCallResult {
     guard isProbe, case .failed = outcome,
       PodFreezer.wasFrozen(uid, within: timeout + .seconds(1))

@@ -38,7 +38,8 @@ final class ContainerExecCommand: TCPConnectionDelegate {
       connection?.send(SupervisorFrame.kill.encoded)
       finish(result.timeoutResult(after: call.timeout))
     }
-    // The runner exits with the agent, which must not kill a hook or its background processes.
+    // Hooks run through the supervisor, because the probe runner exits with the agent, and that
+    // must not kill a hook or its background processes.
     if call.purpose == .postStart || call.purpose == .preStop { return fallBackToSupervisor() }
     sendRequest(for: ProbeTarget(call).text, runner.connect)
   }

@@ -196,7 +196,7 @@ final class NetworkProber {
         try reader.skip(field)
       }
     } catch {
-      // An unparsable response counts as unhealthy.
+      // A response that cannot be parsed counts as unhealthy.
       return "UNKNOWN"
     }
     return "UNKNOWN"

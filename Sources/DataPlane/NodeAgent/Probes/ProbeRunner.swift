@@ -31,7 +31,8 @@ public final class ProbeRunner: EventSource {
     listener = Socket(owning: Self.listenerDescriptor)
     cgroups = try ParentCgroup.discover()
     boot = try HostIdentity.bootID()
-    // Otherwise a program that was executed through a descriptor has that number as its name.
+    // Set the process name, because a program that is executed through a file descriptor is named
+    // after the descriptor's number.
     try Files.open("/proc/self/comm", .write).write("keelson")
   }
 
@@ -107,8 +108,8 @@ public final class ProbeRunner: EventSource {
     return entry
   }
 
-  /// Only these paths are cached, because a cached environment would leak to other containers'
-  /// probes.
+  /// Returns the files through which a command joins the container's cgroup. Only these paths are
+  /// cached, because a cached environment would leak to other containers' probes.
   private func cgroupFilePaths(of target: ProbeTarget, in directory: PodDirectory) -> [String] {
     if let cached = groupFiles[target.process] { return cached }
     if groupFiles.count == Self.cacheEntriesMax { groupFiles.removeAll() }

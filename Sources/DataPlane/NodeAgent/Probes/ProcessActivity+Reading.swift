@@ -3,12 +3,13 @@ import Linux
 import NodeAgentCore
 
 extension ProcessActivity {
-  /// The largest container whose threads are all checked. More would delay the agent.
+  /// The maximum number of threads for which a container's threads are all checked. Checking more
+  /// would delay the agent.
   private static let threadsMax = 128
 
   /// Reads the state of a process from /proc. With `group`, all threads of its container count.
   init(of process: ProcessIdentity, boot: String, group: Cgroup? = nil) {
-    // An unreadable process is left unchanged until the next check.
+    // A process whose state cannot be read counts as paused until the next check.
     self = (try? Self.read(process, boot: boot, group: group)) ?? .paused
   }
 
@@ -18,17 +19,20 @@ extension ProcessActivity {
     guard process.boot == boot, let status = try ProcessStatus.read(pid: process.pid),
       status.startTicks == process.startTicks, !status.isZombie
     else { return .exited }
-    // This also applies to runc's init, which is a fork until it executes the container's program.
+    // runc's init process also counts as paused, because it is a fork until it executes the
+    // container's program.
     if !status.hasExecuted { return .paused }
     if ["R", "D"].contains(status.state) { return .busy }
     guard let group else { return .waiting }
     let threads = group.threads
     guard (1...threadsMax).contains(threads.count) else { return .waiting }
     for thread in threads {
-      // On an overloaded host, a shell can wait long for a child that is about to fail.
+      // Check every thread, because on an overloaded host a shell can sleep for a long time while
+      // it waits for a child that is about to fail.
       guard try ProcessStatus.read(pid: thread)?.state == "S" else { return .busy }
     }
-    // An exiting child leaves the cgroup before its parent wakes up.
+    // Also check the process's children, because an exiting child leaves the cgroup before its
+    // parent wakes up.
     let children = try? Files.read("/proc/\(status.pid)/task/\(status.pid)/children").text
     let hasOthers = (children ?? "").split(byte: " ").contains { !threads.contains(Int32($0) ?? 0) }
     // A thread may have started a child and gone to sleep after the list was read.

@@ -19,7 +19,7 @@ import NodeAgentCore
 struct PodSandbox: Sendable {
   let path: String
 
-  /// The default of Docker and containerd.
+  /// The size of the pod's /dev/shm, which is the default of Docker and containerd.
   private static let sharedMemoryBytes = 64 << 20
 
   init(_ pod: PodDirectory) {
@@ -130,7 +130,8 @@ struct PodSandbox: Sendable {
     }
   }
 
-  /// Two of the files stay empty until `PodNetwork` knows the pod's addresses.
+  /// Creates the files that the containers share. `hosts` and `resolv.conf` stay empty until
+  /// `PodNetwork` knows the pod's addresses.
   private func createFiles(_ spec: SandboxSpec, owner: UInt32?) throws(Errno) {
     let hostname = spec.usesHostNetwork ? try Machine.hostName() : spec.hostname
     for (file, text) in [(hostnamePath, hostname + "\n"), (hostsPath, ""), (resolverPath, "")] {

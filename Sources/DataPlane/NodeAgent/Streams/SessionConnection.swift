@@ -23,8 +23,8 @@ final class StreamSessionRunner {
     /// The time that a client has to disconnect after the session has finished.
     static let idleWhenFinished = Duration.seconds(300)
     static let idleCheck = Duration.seconds(60)
-    /// A slow client's input is still read below this limit, so that its Ctrl-C arrives. Only a
-    /// client that pings and never reads reaches it.
+    /// The amount of unsent output up to which a slow client's input is still read, so that its
+    /// Ctrl-C arrives. Only a client that pings and never reads reaches this limit.
     static let unsentBytes = 4 << 20
   }
 

@@ -22,9 +22,9 @@ final class SessionPodConnection {
   private var pendingOutput = ByteBuffer()
   private var hasOutputEnded = false
 
-  /// The time that the pod has to finish after the client has half-closed. kubectl also half-closes
-  /// when its own client has disconnected, and then discards data forever. containerd allows one
-  /// second.
+  /// The time that the pod has to finish after the client has half-closed the connection. A limit
+  /// is needed because kubectl also half-closes when its own client has disconnected, and then
+  /// discards data forever. containerd allows one second.
   private static let halfOpenTimeout = Duration.seconds(10)
   /// The time that a command has to read the input of a client that has disconnected.
   private static let deliveryTimeout = Duration.seconds(3600)

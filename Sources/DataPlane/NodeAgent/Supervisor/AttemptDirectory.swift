@@ -44,8 +44,8 @@ struct ContainerAttemptDirectory {
 
   func fifoPath(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
-  /// The exit record is outside the directory, because the observed state is saved only after the
-  /// cleanup.
+  /// The path of the exit record. It is outside the attempt's directory, because the observed state
+  /// is saved only after the cleanup has removed that directory.
   private var exitRecordPath: String { "\(pod.path)/exits/\(container)" }
 
   func write(_ record: ExitRecord) throws(Errno) {

@@ -15,7 +15,8 @@ final class ContainerAttempt {
   private let report: (PodSupervisorCore.Event) -> Void
   /// The container's main process, while it is monitored.
   private var process: ProcessIdentity?
-  /// These two monitor an adopted process, which is not a child.
+  /// The watcher and the handle that monitor an adopted process, which is not a child of this
+  /// supervisor.
   private var watcher: ProcessWatcher?
   private var handle: ProcessDescriptor?
   private var commands: [WeakExecProcess] = []
@@ -53,7 +54,7 @@ final class ContainerAttempt {
 
   /// Reports `spawned` or `startFailed`, unless it throws.
   func spawn(in pod: PodStateSnapshot) throws(HostFailure) {
-    // The previous cleanup failed.
+    // The directory still exists only if the previous cleanup failed.
     if directory.exists { try ContainerCleanup.removeAttempt(directory, process: nil, boot: context.boot) }
     let stdio = try withHostFailure(to: "create the container's standard streams") { () throws(Errno) in
       try Files.makeDirectories(directory.path)
@@ -91,8 +92,8 @@ final class ContainerAttempt {
       process = orphan
       return .alive
     } catch {
-      // Missing FIFOs mean that it is being cleaned up, or that an earlier release gave it pipes,
-      // which are now broken.
+      // Missing FIFOs mean that the container is being cleaned up, or that an earlier release gave
+      // it pipes, which are now broken.
       guard error == .noProcess || error == .notFound else { throw error }
       let end =
         try orphan.hasCalledExec() ? exitStatus(of: orphan) : directory.recordedExit(of: orphan)

@@ -2,9 +2,9 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// A process that only keeps a pod's resource alive and outlives its supervisor: the shared PID
-/// namespace, or a container's stdin. Its PID file is written before it is started, so it never
-/// leaks.
+/// A process that outlives the supervisor and only keeps one of a pod's resources alive: the shared
+/// PID namespace, or a container's stdin. Its PID file is written before it is started, so the
+/// process is never leaked.
 struct PauseProcess {
   let file: String
 

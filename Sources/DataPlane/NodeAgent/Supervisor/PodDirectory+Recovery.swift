@@ -24,8 +24,9 @@ extension PodDirectory {
     }
   }
 
-  /// Reads the pod's spec. If it is lost, a started pod is left unchanged until the spec is known
-  /// again, because stopping it would delete its volumes.
+  /// Reads the pod's spec. If the spec of a started pod is lost, returns `.unknown`, so that the
+  /// pod is left unchanged until its spec is known again. Stopping the pod would delete its
+  /// volumes.
   func recoverSpec(logger: Logger) throws(PodDirectoryError) -> StoredPodSpec? {
     let found = try Self.nilIfCorrupt(readSpec)
     guard found?.value.isEmpty != false, hasStarted else { return found }
@@ -54,8 +55,8 @@ extension PodDirectory {
     return replacement
   }
 
-  /// Reads the desired state. If that of a started pod is lost, its containers no longer have a
-  /// spec. The supervisor is then replaced, and the next one stops them.
+  /// Reads the desired state. If a started pod's desired state is lost, its containers no longer
+  /// have a spec. The supervisor is then replaced, and the new one stops the containers.
   func recoverDesiredState(after observedState: ObservedPodState?, logger: Logger)
     throws(PodDirectoryError)
     -> DesiredPodState?

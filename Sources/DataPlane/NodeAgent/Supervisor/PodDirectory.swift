@@ -66,7 +66,8 @@ public struct PodDirectory: Hashable, Sendable {
 
   public func readSpec() throws(PodDirectoryError) -> StoredPodSpec? {
     guard let (path, bytes) = try readFile("desired") else { return nil }
-    // A torn file counts as a deleted pod, which is torn down unless the store still has it.
+    // A partially written file counts as a deleted pod, which is torn down unless the store still
+    // has it.
     if isPartiallyWritten(bytes) { return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes()) }
     do throws(PodFileError) {
       return try StoredPodSpec(decoding: bytes)
@@ -180,15 +181,16 @@ public struct PodDirectory: Hashable, Sendable {
     do throws(Errno) {
       _ = try connectToStreamsSocket()
     } catch {
-      // A supervisor that starts later reads the state at startup, one of an earlier release
-      // watches the directory, and one with a full queue has already been notified.
+      // These errors are harmless. A supervisor that starts later reads the state at startup, a
+      // supervisor of an earlier release watches the directory, and a supervisor with a full accept
+      // queue has already been notified.
       if [.notFound, .connectionRefused, .wouldBlock].contains(error) { return }
       throw .system(path: streamsPath, error)
     }
   }
 
-  /// Whether a supervisor has created an attempt directory or the observed state. It syncs the
-  /// agent's files only once, right after that.
+  /// Whether a supervisor has created an attempt directory or the observed state. The supervisor
+  /// syncs the agent's files only once, immediately after it creates either.
   var hasStarted: Bool {
     Files.exists(attemptsPath) || Files.exists("\(path)/\(Self.observedStateFileName)")
   }
@@ -218,7 +220,8 @@ public struct PodDirectory: Hashable, Sendable {
     } catch {
       throw .system(path: file, error)
     }
-    // The supervisor has just started, and may have synced the previous version of this file.
+    // A supervisor may have started during this write, and synced only the previous version of the
+    // file.
     if hasStarted { try sync() }
   }
 }

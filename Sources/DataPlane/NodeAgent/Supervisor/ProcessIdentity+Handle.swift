@@ -18,7 +18,7 @@ extension ProcessIdentity {
       guard try ProcessStatus.read(pid: pid)?.startTicks == startTicks else { return nil }
       return handle
     } catch {
-      // The last two errors mean that the PID now belongs to a thread.
+      // EINVAL and ENOENT mean that the PID now belongs to a thread.
       guard [.noProcess, .invalid, .notFound].contains(error) else { throw error }
       return nil
     }

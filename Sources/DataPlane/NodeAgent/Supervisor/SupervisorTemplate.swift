@@ -9,14 +9,16 @@ import NodeAgentCore
 /// pod's UID to the template's stdin, and reads the supervisor's PID, or a negative errno, from its
 /// stdout.
 public enum SupervisorTemplateProcess {
-  /// A pipe writes this size atomically, and only one message is in flight at a time.
+  /// The maximum size of a message. Pipe writes of this size are atomic, and only one message is in
+  /// flight at a time.
   static let messageBytesMax = 512
 
   /// Forks supervisors until the agent exits, and then returns nil. In each forked supervisor, it
   /// returns the pod's directory, and `runc` holds the current copy.
   public static func serveForkRequests(podsDirectory: String, runc: InMemoryRuncBinary) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
-    // If this fails, a real start fails too and reports it for its pod.
+    // Ignore errors, because a real container start then fails too, and reports the error in its
+    // pod's status.
     try? SupervisorWarmUp.run()
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
@@ -38,8 +40,8 @@ public enum SupervisorTemplateProcess {
     }
   }
 
-  /// A request can remain in the pipe after its agent has exited. The next agent sends its own, and
-  /// without a next agent nothing would track or stop the supervisor.
+  /// Whether the agent has exited. A request that it left in the pipe must be ignored: the next
+  /// agent sends its own, and without a next agent nothing would track or stop the supervisor.
   private static func hasAgentExited() throws(Errno) -> Bool {
     var epoll = try Epoll()
     try epoll.add(StandardStream.input.rawValue, .hungUp, data: 0)

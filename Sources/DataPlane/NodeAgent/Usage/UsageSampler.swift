@@ -13,7 +13,8 @@ final class UsageSampler {
   private let loop: EventLoop
   private let logger: Logger
   private let containers: () -> [RunningContainer]
-  /// The kernel may be slow to compute a cgroup's memory usage, which must not delay the heartbeat.
+  /// The thread that reads the samples. The kernel may be slow to compute a cgroup's memory usage,
+  /// which must not delay the heartbeat.
   private let worker: WorkerPool
   private var meter = UsageMeter()
   private var timer: RepeatingTimer?

@@ -9,7 +9,8 @@ import NodeAgentCore
 ///
 /// That file is removed first, so a partially removed volume is never recovered.
 struct DeletedVolumeStore: Sendable {
-  /// The directory is inside `volumes`, which may be a separate file system.
+  /// The name of the directory. It is inside `volumes`, because `volumes` may be a separate file
+  /// system.
   static let directoryName = ".deleted"
   private let path: String
 
@@ -65,8 +66,9 @@ struct DeletedVolumeStore: Sendable {
     try removeOldest { $0 >= retention || isDiskAlmostFull }
   }
 
-  /// Removes volumes until the disk has enough space, or none if removing all would not be enough.
-  /// The condition receives the disk's space, and a number of additional bytes to count as free.
+  /// Removes volumes until the disk has enough space. Removes nothing if removing all of them would
+  /// not be enough. `isEnough` receives the disk's space, and a number of additional bytes to count
+  /// as free.
   func freeSpace(until isEnough: (FileSystemSpace, UInt64) -> Bool) throws(Errno) {
     try removeOldest { _ throws(Errno) in
       let disk = try Files.fileSystemSpace(path)

@@ -60,7 +60,8 @@ struct LocalFileSystem {
     guard settings.type.isEmpty || settings.type == type else {
       throw HostFailure("\(source) contains \(type), but the volume's fsType is \(settings.type)")
     }
-    // With -M, a device that another pod has mounted is skipped. 4 means that errors remain.
+    // With -M, fsck skips a device that another pod has mounted. The exit code 4 means that errors
+    // remain.
     if !settings.isReadOnly,
       try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
         & 4 != 0

@@ -79,7 +79,8 @@ struct LocalVolume {
       do throws(HostFailure) {
         _ = try growFileSystem(wasMounted: wasMounted)
       } catch {
-        // The pod can use the old size. The next retry of the expansion reports the failure.
+        // The pod can use the volume at its old size. The next retry of the expansion reports the
+        // failure.
         try mount()
       }
       _ = try image.reserveSpaceIfSparse()
@@ -127,7 +128,8 @@ struct LocalVolume {
     if let reason = unlimitedReason ?? VolumeImage.unsupportedReason {
       return try write(reason, to: reasonFile)
     }
-    // In a plain directory, a write to a full disk fails immediately instead of being lost later.
+    // If the space cannot be reserved, use a plain directory, where a write to a full disk fails
+    // immediately instead of being lost later.
     if let reason = try image.reserveSpace(bytes: bytes) {
       try image.remove()
       return try write(reason, to: reasonFile)
@@ -183,7 +185,8 @@ struct LocalVolume {
       do throws(Errno) {
         try DeletedVolumeStore(in: node.volumesPath).addVolume(directory, named: name, claim: claim)
       } catch {
-        // On a full disk, the volume would be removed next anyway.
+        // On a full disk, remove the volume immediately, because it would be removed to free space
+        // anyway.
         guard error == .noSpace else { throw error }
         try Mounts.removeTree(directory)
       }
@@ -238,7 +241,8 @@ struct LocalVolume {
     return try growFileSystem(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
   }
 
-  /// Mounts the image. A file system that has failed is released, so the next call can check it.
+  /// Mounts the image. If its file system has failed, unmounts it and kills the containers that use
+  /// it, so that the next call can check it.
   private func mount() throws(HostFailure) {
     do throws(HostFailure) {
       try image.mount()
@@ -262,7 +266,8 @@ struct LocalVolume {
     }
     if Files.exists(sizeFile), try readText(sizeFile) == "\(bytes)" { return true }
     if try !image.growMounted() {
-      // Links survive a reboot, but no pod runs before the volume has been mounted for it again.
+      // Check for users only if the volume was already mounted. Pods' links to it survive a reboot,
+      // but no pod runs before the volume has been mounted again.
       if wasMounted, try isInUse() { return false }
       let space = try withHostFailure(to: "inspect \(data)") { () throws(Errno) in try Files.fileSystemSpace(data) }
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
@@ -277,7 +282,8 @@ struct LocalVolume {
     return true
   }
 
-  /// A terminated pod does not count, because its replacement may arrive before it is cleaned up.
+  /// Whether a pod uses the volume. A terminated pod does not count, because its replacement may
+  /// arrive before it is cleaned up.
   private func isInUse() throws(HostFailure) -> Bool {
     try node.listPodDirectories().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
       (try? pod.readDesiredState()?.isReleased != true) ?? true

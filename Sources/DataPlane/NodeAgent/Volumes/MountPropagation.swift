@@ -10,7 +10,8 @@ extension BindMount.Propagation {
     try withHostFailure(to: "make \(directory) a shared mount") { () throws(Errno) in
       if !Mounts.isMountPoint(directory) {
         try Mounts.mount(directory, at: directory, .bind)
-        // As a peer of the disk's mount, it would leave a hidden copy of every mount below it.
+        // Make the bind mount private first. As a peer of the disk's mount, it would leave a hidden
+        // copy of every mount below it.
         try Mounts.mount("", at: directory, .makePrivate)
       }
       try Mounts.mount("", at: directory, .makeShared)

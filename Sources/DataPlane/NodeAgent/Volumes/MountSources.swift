@@ -48,7 +48,8 @@ struct MountSourceResolver {
     if mount.subPath.isEmpty { return root }
     do throws(Errno) {
       let found = try Self.locatePath(mount.subPath, in: root, creates: mount.createsSubPath)
-      // Copies of other pods' mounts would prevent their removal.
+      // Reject a subPath that contains the pod's own directory. The recursive bind mount would copy
+      // other pods' mounts, and prevent their removal.
       if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
       try createBindTarget(bindPath, isDirectory: found.status().kind == .directory)
       try Mounts.mount(found.procPath, at: bindPath, [.bind, .recursive])

@@ -81,7 +81,7 @@ struct ProjectedDirectory {
     for name in present.subtracting(names).map(\.string)
     where name != Self.current && name != version {
       let entryPath = "\(path)/\(name)"
-      // Anything else is a container's subPath or mount point.
+      // Keep all other entries, which are subPaths or mount points of containers.
       let isLink = try Files.status(entryPath, followLinks: false).kind == .link
       if isLink || name.hasPrefix(bytes: "..") { try Files.removeTree(entryPath) }
     }

@@ -54,7 +54,8 @@ extension VolumeImage {
   }
 
   /// Reserves the space of a mounted image that is sparse, after `fstrim` or from an earlier
-  /// release. Otherwise returns the reason, and makes writes synchronous while the disk is low.
+  /// release. If that is not possible, returns the reason, and makes writes synchronous while the
+  /// disk is low on space.
   func reserveSpaceIfSparse() throws(HostFailure) -> String? {
     let (status, disk) = try withHostFailure(to: "inspect \(file)") { () throws(Errno) in
       (try Files.status(file), try Files.fileSystemSpace(file))

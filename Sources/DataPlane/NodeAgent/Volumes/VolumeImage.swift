@@ -7,7 +7,8 @@ struct VolumeImage {
   let file: String
   let mountPoint: String
 
-  /// Checking and copying a large volume takes a long time.
+  /// The timeout for the file system tools. It is long, because checking or copying a large volume
+  /// is slow.
   private static let programTimeout = Duration.seconds(3600)
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20
@@ -36,8 +37,8 @@ struct VolumeImage {
 
   /// Creates the file system in the reserved file, with the files of `template` in it.
   func format(from template: String) throws(HostFailure) {
-    // `default` gives a small volume the layout of the large one that it may become. Tables and
-    // journal need no zeroing, since unwritten blocks read as zeros.
+    // `-T default` gives a small volume the same layout as a large one, because it may be expanded.
+    // The inode tables and the journal need no zeroing, because unwritten blocks read as zeros.
     try Self.runProgram(
       "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", template, "-E",
       "nodiscard,lazy_itable_init=1,lazy_journal_init=1", file)
@@ -63,7 +64,7 @@ struct VolumeImage {
     }
     // A loop device means that the file system is still mounted in some namespace.
     if try loopDevice() == nil { try checkAndRepairFileSystem() }
-    // `discard` would release the reserved space.
+    // Mount with `nodiscard`, because `discard` would release the reserved space.
     try Self.runProgram(
       "mount", "-n", "-w", "-t", "ext4", "-o",
       "loop,nodev,nodiscard,noinit_itable,errors=remount-ro", file, mountPoint)
@@ -73,7 +74,7 @@ struct VolumeImage {
   private func checkAndRepairFileSystem() throws(HostFailure) {
     try withHostFailure(to: "check the file system in \(file)") { () throws(Errno) in
       let (status, disk) = (try Files.status(file), try Files.fileSystemSpace(file))
-      // A replay that cannot write would damage it further.
+      // A journal replay that runs out of disk space would damage the file system further.
       if status.allocatedBytes < status.size, disk.availableBytes < Self.checkBytesMin {
         throw .noSpace
       }
@@ -132,8 +133,8 @@ struct VolumeImage {
     return true
   }
 
-  /// A copy that filled the disk would cause evictions and fail writes to other volumes, on every
-  /// retry. So 5% of the disk must stay free.
+  /// Throws unless 5% of the disk stays free after the copy. A copy that filled the disk would
+  /// cause evictions and fail writes to other volumes, on every retry.
   private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
     let disk = try withHostFailure(to: "inspect \(file)") { () throws(Errno) in
       try Files.fileSystemSpace(file)

@@ -15,7 +15,7 @@ public struct EventRecorder: Core {
   private var seriesOrder = Deque<PodEventRecord>()
   private var queue = Deque<PodEventRecord>()
   private var queued: Set<PodEventRecord> = []
-  /// When the rate limiter of each key allows a full burst again.
+  /// The time at which the rate limiter of each key allows a full burst again.
   private var burstRefillTimes: [RateLimitKey: Instant] = [:]
   /// The latest time to which further container starts can postpone the queued Events.
   private var delayDeadline: Instant?
@@ -49,7 +49,8 @@ public struct EventRecorder: Core {
   /// store.
   private static let delay = Duration.milliseconds(500)
   private static let delayMax = Duration.seconds(3)
-  /// Keeps the node below the kubelet's limit of 50 writes per second.
+  /// The pause between calls, which keeps the node below the kubelet's limit of 50 writes per
+  /// second.
   private static let pause = Duration.milliseconds(20)
   private static let retryPause = Duration.seconds(2)
   private static let attemptsMax = 30
@@ -114,7 +115,8 @@ public struct EventRecorder: Core {
     let key = RateLimitKey(uid: podEvent.pod.uid, reason: podEvent.reason)
     let refillTime = max(burstRefillTimes[key] ?? now, now) + Self.refill
     guard refillTime - now <= Self.refill * Self.burst else { return false }
-    // Clearing the limits only allows one more burst for each pod that is still noisy.
+    // Clearing the rate limiters is harmless: it only allows one more burst for each pod that still
+    // emits many events.
     if burstRefillTimes.count == Self.cacheEntriesMax { burstRefillTimes.removeAll() }
     burstRefillTimes[key] = refillTime
     return true

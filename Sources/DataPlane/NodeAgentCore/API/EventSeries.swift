@@ -11,7 +11,8 @@ struct EventSeries {
   /// Whether the Event is assumed to exist on the API server.
   var isStored = false
 
-  /// Leaves space for a dot and 16 digits within the 253 bytes of a name.
+  /// The maximum length of the name's prefix, which leaves space for a dot and 16 digits within the
+  /// 253 bytes of a name.
   private static let stemBytesMax = 236
   private static let messageBytesMax = 1024
 

@@ -171,7 +171,8 @@ extension AgentCore {
         }
       case .wake(let due): requeuePod(uid, at: due)
       case .removePod:
-        // The pod was recreated in the meantime, and is planned again when its spec is saved.
+        // If a new spec is pending, the pod was recreated in the meantime. It is planned again when
+        // that spec is saved.
         guard pods[uid]?.isSavingSpec == false, pods[uid]?.pendingSpec == nil else { return }
         pods[uid] = nil
         requeueTimes[uid] = nil
@@ -226,9 +227,9 @@ extension AgentCore {
   }
 
   /// Queues the pod's status report. The report of a starting pod is delayed for a limited time, so
-  /// that it is usually written only once, when the pod runs. So is that of a pod whose containers
-  /// may be about to exit or become ready. The final report waits for the teardown, so that a
-  /// replacement pod finds the host ports free.
+  /// that it is usually written only once, when the pod runs. The same applies to a pod whose
+  /// containers may be about to exit or become ready. The final report waits for the teardown, so
+  /// that a replacement pod finds the host ports free.
   private mutating func queuePodReport(_ uid: String, _ context: inout StepContext) {
     guard let pod = pods[uid] else { return }
     let report = pod.makeStatusReport(backoff: configuration.backoff, host: nodeAddresses)
@@ -237,7 +238,8 @@ extension AgentCore {
       if report.status.isStarting || pod.health.isSettling || isTearingDown {
         configuration.startReportDelay
       } else if report.status.isReady {
-        // Users wait for readiness, and no further change is expected.
+        // Report readiness immediately, because users wait for it, and no further change is
+        // expected.
         .zero
       } else {
         configuration.reportDelay

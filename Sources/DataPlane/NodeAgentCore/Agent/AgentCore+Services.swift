@@ -20,7 +20,7 @@ extension AgentCore {
       stopAwaitingServices(uid, &context)
       return setPendingSpec(uid, spec, &context)
     }
-    // Containers may have started with the earlier list.
+    // Keep a list that was already expanded, because containers may have started with it.
     if let latest = pods[uid]?.latestSpec,
       let links = try? JSONValue(parsing: latest.value)[ServiceLinks.member],
       links[ServiceLinks.wildcard] == nil
@@ -29,7 +29,8 @@ extension AgentCore {
       let value = Bytes(JSONValue.object(json).text())
       return setPendingSpec(uid, StoredPodSpec(revision: spec.revision, value: value), &context)
     }
-    // A list that starts now is newer than the pod.
+    // A new watch needs no minimum revision, because a list request that starts now returns data
+    // that is newer than the pod.
     let isNew = services[namespace] == nil
     let requiredRevision = isNew ? 0 : min(spec.revision, session.informer?.revision ?? 0)
     services[namespace, default: ServiceWatch(namespace: namespace)].users.insert(uid)
@@ -42,7 +43,7 @@ extension AgentCore {
 
   var podsAwaitingServices: [String] { services.values.flatMap(\.waiting.keys) }
 
-  /// Drops a pod's pending expansion, and closes a watch that no other pod has used.
+  /// Drops a pod's pending expansion, and closes the namespace's watch if no other pod uses it.
   mutating func stopAwaitingServices(_ uid: String, _ context: inout StepContext) {
     guard let namespace = services.first(where: { $0.value.users.contains(uid) })?.key else {
       return

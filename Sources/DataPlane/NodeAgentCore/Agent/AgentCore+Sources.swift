@@ -25,8 +25,8 @@ extension AgentCore {
         sources[key]?.informer.requireRevision(revision)
         performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
       } else {
-        // A read that starts now is newer than every pod. The response to an earlier read is
-        // dropped.
+        // No minimum revision is needed, because a read that starts now returns data that is newer
+        // than every pod. The response to an earlier read is dropped.
         sources[key, default: ConfigSourceWatch(key)].readers[uid] = 0
         performSourceInformerAction(sources[key]?.informer.startListing(), with: key, &context)
       }
@@ -79,8 +79,9 @@ extension AgentCore {
       notifyReaders(of: key, isChanged: !changes.isEmpty, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
-      // Access is revoked in the same revision that deletes the last pod, and either watch may
-      // report first.
+      // Log the failure only if a pod is waiting for the object. Access is revoked in the same
+      // revision that deletes the last pod, so this watch may fail before the pod's deletion is
+      // seen.
       let isAwaited = sources[key]?.readers.keys.contains { pods[$0]?.sources == nil } == true
       guard isAwaited else { return }
       context.log(

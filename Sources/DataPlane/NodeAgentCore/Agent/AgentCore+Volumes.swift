@@ -39,7 +39,8 @@ extension AgentCore {
 
   mutating func startVolumeOperations(_ context: inout StepContext) {
     for (name, operation) in volumes.startDueOperations(now: context.now) {
-      // A mount that has been requested could stage the volume again after its release.
+      // Postpone the release while a mount is in progress, because that mount could stage the
+      // volume again afterwards.
       if operation == .release, pods.values.contains(where: { $0.prerequisites.isMounting(name) }) {
         handle(.awaitsRestart, ofVolume: name, &context)
       } else {

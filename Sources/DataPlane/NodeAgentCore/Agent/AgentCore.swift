@@ -82,10 +82,11 @@ public struct AgentCore: Core, Sendable {
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// Execute these in order. `PodRuntimeCommand` documents the event that completes each one.
+    /// Execute a runtime command. Commands must run in order. `PodRuntimeCommand` documents the
+    /// event that completes each one.
     case runtime(PodRuntimeCommand)
     case prerequisite(uid: String, PrerequisiteCommand)
-    /// Respond exactly once, with the event `volume`.
+    /// Execute a volume operation, and respond exactly once with the event `volume`.
     indirect case volume(name: String, DesiredVolumeState)
     /// Record a Kubernetes Event.
     indirect case recordEvent(PodEventRecord)

@@ -295,7 +295,8 @@ struct AgentPod: Sendable {
     sourceKeys = Set(keys)
   }
 
-  /// Returns the sources of the variables of host processes that have not started.
+  /// Returns the ConfigMaps and Secrets that the environment variables refer to, for the host
+  /// processes that have not started yet.
   private static func sourceKeys(_ pod: CoreV1.Pod, for decodingContext: PodDecodingContext)
     -> [ObjectKey]
   {
@@ -405,7 +406,8 @@ struct AgentPod: Sendable {
     supervisorBackoff.recordStart(now: now)
   }
 
-  /// Clears a supervisor's error once its successor is running stably. Returns when to check again.
+  /// Clears the last supervisor error once the replacement supervisor is running stably. Returns
+  /// when to check again.
   mutating func clearSupervisorErrorIfStable(now: Instant) -> Instant? {
     guard supervisorError != nil, let due = supervisorBackoff.stableAt else { return nil }
     if due > now { return due }

@@ -69,7 +69,8 @@ struct StatusReportQueue: Sendable {
     for entry in values {
       seen[entry.key] = StoredValue(value: entry.value, modRevision: entry.modRevision)
     }
-    // For a write in flight, the list may be older than the write's response will be.
+    // Keep the known value of a key with a write in flight, because the list may predate that
+    // write.
     for key in inFlight { seen[key] = stored[key] }
     stored = seen
     for key in Set(seen.keys).union(desired.keys).union(due.keys) { scheduleWrite(key, by: now) }

@@ -12,7 +12,8 @@ struct ServiceWatch: Sendable {
   struct WaitingPod: Sendable {
     let revision: Int64
     let json: JSONObject
-    /// The revision that the copy must have reached for this pod.
+    /// The revision that the node's copy of the Services must reach before this pod's links are
+    /// expanded.
     let requiredRevision: Int64
   }
 
@@ -21,7 +22,8 @@ struct ServiceWatch: Sendable {
   var pendingList: StoreCallID?
   /// The waiting pods, by UID.
   var waiting: [String: WaitingPod] = [:]
-  /// The UIDs of the pods that keep the watch open for their successors.
+  /// The UIDs of the pods that use the watch. It stays open while any of them exists, so that later
+  /// pods can reuse it.
   var users: Set<String> = []
   private var entries: [String: JSONValue] = [:]
 
@@ -44,7 +46,8 @@ struct ServiceWatch: Sendable {
     entries[service.name] = ServiceLinks.linkEntry(record)
   }
 
-  /// Removes the pods for which the copy is current, and returns them with their Services listed.
+  /// Removes the waiting pods whose required revision has been reached, and returns their specs
+  /// with the Service links expanded.
   mutating func takeExpandedPods() -> [(uid: String, file: StoredPodSpec)] {
     guard informer.isListed else { return [] }
     let ready = waiting.filter { $0.value.requiredRevision <= informer.revision }.sorted {

@@ -10,7 +10,8 @@ struct PodStartQueue: Sendable {
   /// The deadline of each pod that holds a slot.
   private var slots: [String: Instant] = [:]
 
-  /// A start that takes longer is waiting for something, such as a CNI plugin.
+  /// The maximum time for which a pod holds a slot. A start that takes longer is waiting for
+  /// something other than the CPU, such as a CNI plugin.
   static let slotTimeout = Duration.milliseconds(250)
 
   init(slotsMax: Int) {

@@ -16,7 +16,7 @@ public struct ContainerEdits: Hashable, Sendable {
   public struct DeviceNode: Hashable, Sendable {
     public let path: String
     public let hostPath: String
-    /// A subset of `rwm`.
+    /// The cgroup access permissions: a subset of `rwm`.
     public let permissions: String
     public var mode: UInt32?
     public var user: UInt32?

@@ -3,13 +3,14 @@ public struct DeviceCandidates: Equatable, Sendable {
   let container: String
   let resource: String
   let count: Int
-  /// Devices that the pod already has. They come first, because the scheduler has counted them.
+  /// The devices that the pod already has. They are chosen first, because the scheduler has counted
+  /// them.
   let required: [String]
   /// Devices that no pod has.
   let free: [String]
 
-  /// `own` and `others` are the allocations of the container's pod and of all other pods. Throws if
-  /// there are too few devices.
+  /// `own` contains the allocations of the container's pod, and `others` those of all other pods.
+  /// Throws if there are too few devices.
   public init(
     of resource: String, for request: DeviceRequest, among devices: [String: Bool],
     own: [DeviceAllocation], others: [DeviceAllocation]

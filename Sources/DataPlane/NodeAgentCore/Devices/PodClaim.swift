@@ -39,7 +39,7 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
     }
   }
 
-  /// Returns the record of the claims that a pod may have prepared.
+  /// Encodes the node's record of the claims that may have been prepared for a pod.
   public static func encode(_ claims: [PodResourceClaimAllocation]) -> Bytes {
     let entries = claims.map { claim -> JSONValue in
       let devices = claim.devices.map { device -> JSONValue in
@@ -68,7 +68,8 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
 /// A claim of a pod, and the part of it that one container gets.
 public struct ContainerClaimUse: Hashable, Sendable {
   public let claim: PodResourceClaimAllocation
-  /// The names of the container's requests. An empty name stands for all of them.
+  /// The names of the claim's requests that the container uses. An empty name stands for all of
+  /// them.
   let requests: Set<String>
 
   /// Returns the uses of all of the pod's claims, because each is prepared before any container

@@ -120,7 +120,8 @@ struct PodPlanBuilder {
   }
 
   private func runnableContainers(_ pod: Pod, isFinished: Bool) -> [ContainerSpec] {
-    // A finished container pod has lost its sandbox, so an image change does not restart it.
+    // A finished pod that runs as OCI containers no longer has a sandbox, so an image change does
+    // not restart it.
     if isFinished, pod.setup != nil { return [] }
     var due: [ContainerSpec] = []
     let hasStarted = progress.isInitialized(pod)
@@ -169,7 +170,7 @@ struct PodPlanBuilder {
         resizeContainer(index, to: template, graceSeconds: pod.gracePeriodSeconds)
       }
     case .cancelled:
-      // It was stopped before it started, and is now needed again.
+      // The container was stopped before it started, and is now needed again.
       startContainer(spec, of: pod, consecutiveRestarts: container.consecutiveRestarts)
     case .exited(let exit):
       // An init container's results may have been lost with the sandbox, as in a memory volume.
@@ -204,7 +205,8 @@ struct PodPlanBuilder {
     }
     spec.oci?.sandboxID = desiredState.sandbox?.id ?? ""
     if view.resizeRejection != nil {
-      // A container that has never run has no previous resources to use, so it waits.
+      // The resize was rejected, so keep the previous resources. A container that has never run has
+      // none, so it waits.
       guard let current = last?.spec.oci?.resources else { return }
       spec.oci?.resources = current
     }
@@ -270,8 +272,8 @@ struct PodPlanBuilder {
       stopContainer(index, graceSeconds: graceSeconds)
     }
     if haveOthersExited || graceSeconds == 0 { return stopSidecars(graceSeconds: graceSeconds) }
-    // Only the signals are ordered. A sidecar proxy's preStop hook drains it while the other
-    // containers stop.
+    // Run the sidecars' preStop hooks now; only their stop signals are ordered. A sidecar proxy's
+    // hook drains it while the other containers stop.
     for name in view.sidecars where view.health.preStops[name] == .pending {
       effects.append(.preStop(container: name))
     }
@@ -295,7 +297,7 @@ struct PodPlanBuilder {
     _ index: Int, graceSeconds: Int, since: Instant? = nil, isProbeFailure: Bool = false
   ) {
     let container = desiredState.containers[index]
-    // It exited by itself, which must not look like a requested stop.
+    // The container exited by itself, which must not look like a requested stop.
     if case .exited = progress.phase(of: container) { return }
     let disruption = (view.eviction ?? desiredState.failure)?.disruption ?? view.suspension
     let graceMax = disruption?.graceSecondsMax ?? .max
@@ -342,7 +344,8 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Whether a settled pod stays as it is, because no restart is due now or later.
+  /// Whether no container needs to be restarted, now or later. It is meaningful only if `isSettled`
+  /// is true.
   private var isComplete: Bool {
     switch view.intent {
     case .stop, .remove, .invalid: true

@@ -11,7 +11,8 @@ public struct CRILogDecoder: Sendable {
   /// Whether the previous part ended its line.
   private var isLineStart = true
 
-  /// A longer line cannot come from Keelson, whose parts have at most 16 KiB.
+  /// The maximum length of a line. Keelson never writes a longer one, because it splits output into
+  /// parts of at most 16 KiB.
   private static let lineBytesMax = 64 << 10
 
   public init(_ options: ContainerLogOptions) {

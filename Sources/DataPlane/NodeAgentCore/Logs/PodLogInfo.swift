@@ -22,9 +22,9 @@ public struct PodLogInfo: Equatable, Sendable {
 
   /// Why there is no log, with the kubelet's messages (validateContainerLogStatus).
   public enum LookupError: Error, Hashable, Sendable {
-    /// 404.
+    /// Reported with the HTTP status 404.
     case notFound(String)
-    /// 400.
+    /// Reported with the HTTP status 400.
     case badRequest(String)
   }
 

@@ -56,7 +56,7 @@ public struct ContainerStats: Sendable {
 public struct CgroupStats: Equatable, Sendable {
   /// The cgroup's path, relative to the root of the hierarchy.
   public var path = ""
-  /// The kernel counts periods only under a CPU limit.
+  /// The number of CPU scheduling periods. The kernel counts them only under a CPU limit.
   public var periods: Int64 = 0
   public var throttledPeriods: Int64 = 0
   public var throttledTime = Duration.zero

@@ -50,7 +50,7 @@ public struct CNIRequest: Sendable {
   public enum Mode: String, Sendable {
     /// Creates the container's interface, as the built-in pod network does.
     case routed
-    /// Follows the `bridge` plugin; see `ARPFilter`.
+    /// Runs after the `bridge` plugin and suppresses ARP broadcasts; see `ARPFilter`.
     case arpSuppression = "arp-suppression"
   }
 
@@ -159,7 +159,7 @@ public struct CNIRequest: Sendable {
     settings.podRange = podRange
     settings.clusterRange = cluster.first(of: .v4)?.ipv4 ?? podRange
     settings.serviceRange = services.first(of: .v4)?.ipv4 ?? settings.serviceRange
-    // No Service has the unspecified address.
+    // A placeholder range that matches no Service, because none has the unspecified address.
     let noServices = IPRange(only: IPAddress(.v6, bits: 0))
     settings.ipv6 = pods.first(of: .v6).map {
       IPFamilyNetwork(

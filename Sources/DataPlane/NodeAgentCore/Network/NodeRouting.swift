@@ -10,7 +10,8 @@ public struct NodeRouting: Hashable, Sendable {
   private let tag: UInt32
 
   private static let format = "keelson.node-routing/1"
-  /// Policies do not match link-local addresses, so those are allowed only for neighbor discovery.
+  /// The rules that allow link-local source addresses only for neighbor discovery, because network
+  /// policies do not match those addresses.
   private static let linkLocalGuard = """
     icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 saddr fe80::/10 accept
       ip6 saddr fe80::/10 drop

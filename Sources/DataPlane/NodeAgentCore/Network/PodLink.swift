@@ -17,7 +17,8 @@ public struct PodLink: Equatable, Sendable {
   /// The host's end has a fixed MAC address, because udev would replace a random one shortly
   /// afterwards, when the pod may already have cached it.
   public static let gatewayHardwareAddress: [UInt8] = [0x02, 0x00, 0xA9, 0xFE, 0x01, 0x01]
-  /// DHCP clients and monitors are commonly configured to ignore `veth*`.
+  /// The prefix of the host-side interface names. DHCP clients and monitors are commonly configured
+  /// to ignore `veth*`.
   public static let namePrefix = "vethkp"
   private static let nameLengthMax = 15
 

@@ -17,7 +17,7 @@ public struct OCIBundlePlan: Sendable {
   public var devices: [ContainerHostProperties.Device] = []
   /// The mounts that were prepared for `imageVolumes`.
   public var imageMounts: [BindMount] = []
-  /// The path of a PID namespace to join; nil for a new one, or for the host's.
+  /// The path of a PID namespace to join; nil if the container uses a new one or the host's.
   public var processNamespace: String?
 
   private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -59,7 +59,8 @@ public struct OCIBundlePlan: Sendable {
         "user and group IDs must be below \(count) when hostUsers is false, "
           + "but the container uses \(id)")
     }
-    // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
+    // The Pod Security level `restricted` allows any Localhost profile, but not CAP_SETUID.
+    // Requiring that capability keeps restricted pods from using this profile.
     if security.seccomp == .localhost(SeccompProfile.buildsName),
       sandbox.users == nil || !security.capabilities.containsCapability("SETUID")
     {

@@ -12,7 +12,8 @@ extension ContainerSecurityContext {
     "allowPrivilegeEscalation", "capabilities", "privileged", "procMount",
     "readOnlyRootFilesystem",
   ])
-  /// The sandbox handles `sysctls`, and the two change policies apply to volumes.
+  /// The known fields of the pod's security context. The sandbox handles `sysctls`, and the two
+  /// change policies apply to volumes.
   private static let podFields = sharedFields.union([
     "fsGroup", "fsGroupChangePolicy", "seLinuxChangePolicy", "supplementalGroups",
     "supplementalGroupsPolicy", "sysctls",

@@ -72,6 +72,7 @@ public struct ImageAccounts: Sendable {
     }
   }
 
-  /// Parses a number in 0...2^31-1. Larger ones include -1, with which the process would stay root.
+  /// Parses an ID in 0...2^31-1. Larger numbers are rejected, because they include the ID -1, with
+  /// which the process would remain root.
   static func parseID(_ text: Substring) -> UInt32? { Int32(text).flatMap(UInt32.init(exactly:)) }
 }

@@ -49,8 +49,9 @@ extension SeccompProfile {
     return profile
   }
 
-  /// Allows every address family except AF_ALG (38) and AF_VSOCK (40). The kernel ignores the upper
-  /// half of the argument, so an open range would let those two through.
+  /// The rules that allow every address family except AF_ALG (38) and AF_VSOCK (40). The kernel
+  /// ignores the upper half of the argument, so a range without an upper bound would allow those
+  /// two as well.
   private static var socketRules: [JSONValue] {
     let later = (Int64(38)...45).map { family in
       makeRule(["socket"], errno: family == 38 || family == 40 ? 1 : nil, where: ("EQ", family, 0))
@@ -58,14 +59,16 @@ extension SeccompProfile {
     return [makeRule(["socket"], where: ("LT", 38, 0))] + later
   }
 
-  /// A filter cannot read the flags of clone3. ENOSYS makes the C library fall back to clone.
+  /// The rules that deny creating namespaces with clone and clone3. A filter cannot read the flags
+  /// of clone3, so that call fails with ENOSYS, which makes the C library fall back to clone.
   private static var cloneRules: [JSONValue] {
     let flags = (0..<32).map { Int64(1) << $0 }.filter { $0 & namespaceFlags != 0 }
     return [makeRule(["clone3"], errno: 38), makeRule(["clone"], where: ("MASKED_EQ", namespaceFlags, 0))]
       + flags.map { makeRule(["clone"], errno: 1, where: ("MASKED_EQ", $0, $0)) }
   }
 
-  /// A rule that fails with `errno`, or allows without one. The test is on the first argument.
+  /// Returns a rule that makes the calls fail with `errno`, or allows them if `errno` is nil. An
+  /// optional condition applies to their first argument.
   private static func makeRule(
     _ names: [String], errno: Int64? = nil,
     where test: (op: String, value: Int64, masked: Int64)? = nil

@@ -9,7 +9,8 @@ struct ContainerTemplate: Sendable {
   let name: String
   let imageName: String
   let pullPolicy: ImageRequest.ImagePullPolicy
-  /// Limits that the container does not set are those of the pod's `spec.resources`.
+  /// The container's resources. A limit that it does not set is inherited from the pod's
+  /// `spec.resources`.
   private(set) var resources: ContainerResources
   private let sharedMemoryBytes: Int64
   /// The limits of the extended resources.
@@ -29,7 +30,8 @@ struct ContainerTemplate: Sendable {
     pullPolicy =
       try reader["imagePullPolicy"].optionalText().flatMap(ImageRequest.ImagePullPolicy.init) ?? .ifNotPresent
     resources = try ContainerResources(reader)
-    // Language runtimes size their heaps and thread pools by the container's own cgroup.
+    // Apply the pod's limits to the container too, because language runtimes size their heaps and
+    // thread pools by the container's own cgroup.
     resources.limits.cpuMillicores = resources.limits.cpuMillicores ?? share.limits.cpuMillicores
     resources.limits.memoryBytes = resources.limits.memoryBytes ?? share.limits.memoryBytes
     sharedMemoryBytes = share.memoryBytes
@@ -77,8 +79,8 @@ struct ContainerTemplate: Sendable {
       try expansion.countAgainstLimit(bytes: text.utf8.count, field: reader.path + ".image")
     }
     var image = image
-    // `runAsUser` accepts no names. It still overrides this annotation, and `runAsNonRoot` still
-    // applies.
+    // The annotation exists because `runAsUser` does not accept user names. `runAsUser` still
+    // overrides it, and `runAsNonRoot` still applies.
     image.user = fields.pod.metadata.annotations[Self.userAnnotation] ?? image.user
     var oci = try ociContainer(image: image, pod: fields.pod.specReader)
     oci.runtime = try decodingContext.runtimeHandlers.program(
@@ -99,7 +101,8 @@ struct ContainerTemplate: Sendable {
     defaults.append(
       EnvironmentVariable("HOSTNAME", hostname.isEmpty ? decodingContext.node : hostname))
     if oci.console.isTerminal { defaults.append(EnvironmentVariable("TERM", "xterm")) }
-    // The image overrides these, as in containerd, because some servers listen on their HOSTNAME.
+    // The image's variables override the defaults above, as in containerd, because some servers
+    // listen on their HOSTNAME.
     defaults += (image.environment + edits.environment).compactMap(
       EnvironmentVariable.init(assignment:))
 

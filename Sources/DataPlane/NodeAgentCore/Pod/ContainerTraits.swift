@@ -8,8 +8,9 @@ public struct ContainerLifecycleSettings: Equatable, Sendable {
   public var image = ""
   /// Whether it is an OCI container instead of a host process.
   public var isOCIContainer = false
-  /// Whether a client waits for the pod to become ready in order to attach, and the pod never
-  /// terminates to end that wait, as with `kubectl run -i` without `--restart`.
+  /// Whether a client waits for the pod to become ready in order to attach, as with `kubectl run
+  /// -i` without `--restart`. Such a pod never terminates, so the client would wait forever if it
+  /// did not become ready.
   public var isAwaitedByClient = false
   /// Whether it is an init container with `restartPolicy: Always`, which keeps running alongside
   /// the others.
@@ -17,7 +18,7 @@ public struct ContainerLifecycleSettings: Equatable, Sendable {
   /// Overrides the pod's policy.
   var restartPolicy: Pod.RestartPolicy?
   var restartRules: [CoreV1.ContainerRestartRule] = []
-  /// No other probe runs until this one has succeeded.
+  /// The startup probe. No other probe runs until it has succeeded.
   @IndirectOptional public var startup: Probe?
   @IndirectOptional public var readiness: Probe?
   @IndirectOptional public var liveness: Probe?

@@ -51,7 +51,8 @@ public struct PodDecodingContext: Equatable, Sendable {
 }
 
 extension Pod {
-  /// The limit for each list. Planning a pod takes time quadratic in its number of containers.
+  /// The maximum length of each list of containers. Planning a pod takes time quadratic in its
+  /// number of containers.
   private static let containersMax = 256
 
   /// Decodes a desired pod from a core/v1 Pod in JSON. `uid` is the last part of its key.

@@ -14,7 +14,7 @@ enum HostProcessFieldSupport {
     "serviceAccount",
     "serviceAccountName", "terminationGracePeriodSeconds", "tolerations",
     "topologySpreadConstraints",
-    // All processes of a host share these anyway.
+    // All processes of a host share these namespaces anyway.
     "hostIPC", "hostNetwork", "hostPID", "shareProcessNamespace",
     // The pod's names in the cluster's DNS. They do not set `HOSTNAME`.
     "hostname", "subdomain",
@@ -26,12 +26,14 @@ enum HostProcessFieldSupport {
     "terminationMessagePath", "terminationMessagePolicy", "workingDir",
   ]
 
-  /// The values that match the behavior of every host process, by field.
+  /// The values of each string field that host processes support, because they describe how a host
+  /// process behaves anyway.
   private static let defaultValues: [String: Set<String>] = [
     "dnsPolicy": ["ClusterFirst", "ClusterFirstWithHostNet", "Default"], "procMount": ["Default"],
   ]
 
-  /// The boolean fields that are true by default, or for every host process.
+  /// The values of the boolean fields that are true by default, or that are true for every host
+  /// process.
   private static let defaultFlags: [String: Bool] = [
     "hostUsers": true, "allowPrivilegeEscalation": true,
   ]

@@ -10,10 +10,12 @@ struct VariableExpansion {
 
   /// The longest argument or `NAME=value` that execve(2) accepts.
   static let stringBytesMax = (128 << 10) - 1
-  /// ARG_MAX with the default stack size.
+  /// The size limit for all arguments and variables of a container: ARG_MAX with the default stack
+  /// size.
   private static let containerBytesMax = 2 << 20
   private static let podBytesMax = 16 << 20
-  /// The kernel also counts a pointer and a terminating zero for each string.
+  /// The bytes that the kernel adds to the size of each string, for a pointer and a terminating
+  /// zero.
   private static let overheadBytes = 9
 
   init(containerCount: Int = 1) {

@@ -9,7 +9,7 @@ public struct AccessReviewCache: Sendable {
   public struct Lifetimes: Sendable {
     public var authenticated = Duration.seconds(120)
     public var allowed = Duration.seconds(300)
-    /// Applies to rejected tokens too.
+    /// The lifetime of a denial. It applies to rejected tokens too.
     public var denied = Duration.seconds(30)
 
     public init() {}

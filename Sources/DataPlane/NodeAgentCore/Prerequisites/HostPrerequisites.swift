@@ -25,7 +25,7 @@ struct HostPrerequisites: Sendable {
     case removing([HostOperation.ResourceKind])
   }
 
-  /// The same interval as in the kubelet.
+  /// The interval between storage measurements, as in the kubelet.
   private static let measureInterval = Duration.seconds(10)
 
   /// `mayExist` is true if a previous agent may have created some of the resources.

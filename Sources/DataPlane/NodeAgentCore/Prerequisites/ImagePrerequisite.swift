@@ -20,7 +20,8 @@ struct ImagePrerequisite: Sendable {
   private var progressReportedAt: Instant?
 
   private static let progressInterval = Duration.seconds(5)
-  /// Long enough for the status to be reported in between.
+  /// How long `ErrImagePull` is shown before `ImagePullBackOff`. It is long enough for the status
+  /// to be reported in between.
   private static let errorDisplayTime = Duration.seconds(2)
 
   init(container: String, attempt: Int, name: String) {
@@ -76,7 +77,7 @@ struct ImagePrerequisite: Sendable {
       let size = "Image size: \(image.sizeBytes) bytes."
       setImage(image, "Successfully pulled image \"\(name)\" in \(elapsed). \(size)", &context)
     case .absent:
-      // The image may be loaded at any time, and checking is cheap.
+      // Keep retrying, because the image may be loaded at any time, and checking is cheap.
       let text = "Container image \"\(name)\" is not present with pull policy of Never"
       waitingReason = WaitingReason(reason: "ErrImageNeverPull", message: text)
       retries.recordFailure(text, now: context.now)

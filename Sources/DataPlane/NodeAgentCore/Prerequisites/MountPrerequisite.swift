@@ -12,7 +12,8 @@ struct MountPrerequisite: Sendable {
   private var attachmentWarningAt: Instant?
   private var mountedVolumes: [String] = []
   private var republishAt: Instant?
-  /// A measurement can block for as long as the server is down, so nothing waits for it.
+  /// Whether a measurement is in progress. Nothing waits for it, because it can block for as long
+  /// as the server is down.
   private var isMeasuring = false
   private var measureAt: Instant?
 

@@ -207,7 +207,7 @@ struct PodPrerequisites: Sendable {
         image: image, edits: edits, in: setup, decodingContext: decodingContext)
     } catch {
       specErrors[template.name] = WaitingReason(error, of: .containers)
-      // A sidecar may still write the file.
+      // Read the environment files again later, because a sidecar may still write them.
       files[template.name]?.discardValue(because: error.message, &context)
       return nil
     }

@@ -10,7 +10,8 @@ struct TokenPrerequisite: Sendable {
   private var renewAt: Instant?
 
   private static let ageMillisecondsMax: Int64 = 24 * 3_600_000
-  /// Prevents a wrong clock from causing continuous requests.
+  /// The minimum age of a token before its renewal. It prevents a wrong clock from causing
+  /// continuous requests.
   private static let ageMillisecondsMin: Int64 = 10_000
 
   mutating func requestTokenIfDue(_ request: PodTokenRequest, _ context: inout PrerequisiteContext) {

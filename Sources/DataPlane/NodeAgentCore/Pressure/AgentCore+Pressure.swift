@@ -28,7 +28,8 @@ extension AgentCore {
     _ available: [PressureSignal: AvailableResource], _ context: inout StepContext
   ) {
     updatePressure(available, &context)
-    // Before `start`, the agent knows no pods, so a scan would only trigger the pause.
+    // Before `start`, the agent knows no pods, so a scan would find none to evict and would only
+    // delay the next scan.
     guard initialSync != nil else { return }
     for threshold in pressureTracker.metThresholds
     where !isAwaitingEviction(threshold, now: context.now) {

@@ -17,8 +17,8 @@ struct ContainerHealth: Equatable, Sendable {
   let process: ProcessIdentity
   private let startedAt: Instant
   private let requiredRunTime: Duration
-  /// Whether being idle makes the container stable, in which case it is inspected often right after
-  /// its start.
+  /// Whether the container counts as stable as soon as it is idle. Such a container is inspected
+  /// frequently just after its start.
   private let isStableWhenIdle: Bool
   private var stage = Stage.unknown
   private var nextInspection: Instant?
@@ -73,7 +73,8 @@ struct ContainerHealth: Equatable, Sendable {
     postStart = traits.postStart == nil ? .absent : .pending
     let executingSince = startedAt
     startup = traits.startup.map { probe in
-      // The first probe runs immediately, which must not use up one of the allowed periods.
+      // Allow one more failure, because the first probe runs immediately and must not shorten the
+      // time that the container has to start.
       var probe = probe
       if probe.initialDelaySeconds == 0 { probe.failureThreshold += 1 }
       return ProbeState(probe, startedAt: executingSince)
@@ -101,7 +102,8 @@ struct ContainerHealth: Equatable, Sendable {
     readiness?.markAdopted()
   }
 
-  /// Whether the container is adopted and a probe has no result yet.
+  /// Whether the container was started by a previous agent, and its startup or readiness probe has
+  /// no result yet.
   var hasUnknownProbeResult: Bool {
     isAdopted && [startup, readiness].contains { $0.map { $0.result == nil } ?? false }
   }
@@ -139,10 +141,12 @@ struct ContainerHealth: Equatable, Sendable {
     return nil
   }
 
-  /// Until this is true, readiness failures are normal for a start, and are not reported.
+  /// Whether the readiness probe has a result. Until it has, its failures are normal for a start,
+  /// and are not reported.
   var hasReadinessResult: Bool { readiness?.result != nil }
 
-  /// Whether the state will soon be known more precisely, so that reporting it can wait.
+  /// Whether the container has neither become stable nor exited yet. Its state is about to change,
+  /// so reporting it can wait.
   var isSettling: Bool {
     switch stage {
     case .unknown, .paused, .executing: true

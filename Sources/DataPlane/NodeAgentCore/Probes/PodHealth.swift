@@ -77,7 +77,8 @@ struct PodHealth: Sendable {
 
   // MARK: - Scheduling calls
 
-  /// Whether the state of a running container will soon be known more precisely.
+  /// Whether a running container has neither become stable nor exited yet, so that its state is
+  /// about to change.
   var isSettling: Bool { containers.values.contains(where: \.isSettling) }
 
   var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }
@@ -129,7 +130,7 @@ struct PodHealth: Sendable {
     let name = call.spec.name
     guard containers[name]?.process == call.process else { return nil }
     if containers[name]?.isTerminating == true, [.liveness, .startup].contains(call.purpose) {
-      // An error has no effect on the probe's result.
+      // Record the outcome as an error, which has no effect on the probe's result.
       containers[name]?.handleResult(call.purpose, .errored("terminating"), now: now)
       return nil
     }

@@ -11,7 +11,8 @@ struct ProbeState: Equatable, Sendable {
   /// The number of consecutive equal outcomes, and whether they were successes.
   private var consecutiveCount = 0
   private var lastSucceeded = false
-  /// Successes from before the agent's restart are lost, so a single success is enough.
+  /// Whether the probe was taken over from a previous agent. Its earlier successes are lost, so a
+  /// single success is enough.
   private var isAdopted = false
 
   /// The period for a probe that has not succeeded yet, so that a fast start is detected quickly.

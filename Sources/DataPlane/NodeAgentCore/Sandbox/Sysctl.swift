@@ -56,7 +56,7 @@ public struct Sysctl: Hashable, Sendable {
     case .network: return spec.usesHostNetwork ? "not allowed with host net enabled" : nil
     case .ipc:
       if spec.usesHostIPC { return "not allowed with host ipc enabled" }
-      // Newer kernels let only the root of the pod's own user namespace write these.
+      // Newer kernels let only the root user of the pod's own user namespace write IPC sysctls.
       return spec.usesHostUsers ? nil : "not allowed with hostUsers: false"
     }
   }

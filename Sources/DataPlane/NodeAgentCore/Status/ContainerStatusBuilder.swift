@@ -26,8 +26,8 @@ struct ContainerStatusBuilder {
     var waiting = waiting
     if case .exited(let exit)? = view.observedState?[name]?.state, !isTerminating, !isPodFinished {
       let rules = pod.restartRules(of: name)
-      // The desired state is missing after its file was corrupted. A terminal phase could not be
-      // reverted.
+      // The desired state is missing if its file was corrupted. The restart rules then decide,
+      // because a terminal phase that was reported by mistake could not be reverted.
       restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.shouldRestart(after: exit)
       let delay = backoff.restartDelay(restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
       if restarts && delay > .zero {
@@ -50,8 +50,8 @@ struct ContainerStatusBuilder {
     if let oci = desired?.spec.oci {
       if status.isRunning { status.image = oci.imageName }
       status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
-      // `keelson compose` creates claims for these paths. The root shows that the node has
-      // responded.
+      // `keelson compose` creates claims for the reported paths. `/` is always included, to show
+      // that the node has responded.
       if let request = desired?.spec.environment.first(where: {
         $0.name == ContainerControl.inspectVariable
       }) {

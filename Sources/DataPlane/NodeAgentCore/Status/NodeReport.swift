@@ -143,7 +143,7 @@ public struct NodeReport: Hashable, Sendable {
   /// Nil on a node that has no volumes, such as a hollow one.
   private var storage: JSONValue? {
     guard let bytes = reservableBytes else { return nil }
-    // Only four binary digits are kept, so that the report rarely changes.
+    // Round down to four significant bits, so that the report rarely changes.
     let shift = max(0, 60 - bytes.leadingZeroBitCount)
     return .objectOmittingNils([
       "reservable": .string(Quantity((bytes >> shift) << shift, format: .binarySI).description),

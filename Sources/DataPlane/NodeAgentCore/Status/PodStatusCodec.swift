@@ -42,7 +42,8 @@ extension PodStatus {
   var view: CoreV1.PodStatus {
     var status = CoreV1.PodStatus.empty
     (status.phase, status.reason, status.message) = (phase.rawValue, reason, message)
-    // The status reconciler adds the lists for a single address.
+    // The lists are omitted if there is only one address, because the status reconciler then adds
+    // them.
     status.hostIP = hostAddresses.first ?? ""
     if hostAddresses.count > 1 { status.hostIPs = hostAddresses.map { ip in .init { $0.ip = ip } } }
     status.podIP = addresses.first ?? ""

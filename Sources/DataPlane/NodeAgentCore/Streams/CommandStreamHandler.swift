@@ -127,8 +127,8 @@ struct CommandStreamHandler: SessionStreamHandler {
     switch frame {
     case .output(let bytes): send(bytes, as: .stdout, &actions)
     case .errors(let bytes): send(bytes, as: .stderr, &actions)
-    // After an attach, kubectl reads the exit code from the pod. Here it would indicate a failed
-    // attach.
+    // Report 0 after an attach. kubectl reads the exit code from the pod, and would treat a nonzero
+    // code here as a failed attach.
     case .exited(let code): finish(.exited(code: request.command.isEmpty ? 0 : code), &actions)
     case .failed(let reason): finish(failedOutcome(reason), &actions)
     case .open, .input, .inputEnd, .resize, .kill: break

@@ -12,7 +12,7 @@ protocol SessionStreamHandler: Sendable {
 
 /// An event on one of the client's streams.
 enum ClientStreamEvent {
-  /// The handler responds with `accept` or `reject`.
+  /// The client has opened a stream. The handler responds with `accept` or `reject`.
   case opened(UInt32, HeaderFields)
   case data(UInt32, Bytes)
   /// The client has half-closed the stream: it sends no more, but still reads.

@@ -19,7 +19,8 @@ public enum StreamOperation: Equatable, Sendable {
   /// Connects to ports of the pod. SPDY clients specify them later.
   case portForward(ports: [UInt16])
 
-  /// Each port uses two channels, and the channel of a base64 message must be an ASCII character.
+  /// The maximum number of ports. Each uses two channels, and the channel of a base64 message must
+  /// be an ASCII character.
   private static let portsMax = 40
 
   public static func parseExec(in container: String, _ query: URLQuery) throws(AgentPortError) -> Self {
@@ -53,7 +54,7 @@ public enum StreamOperation: Equatable, Sendable {
   private static func parseStreamRequest(
     _ container: String, _ query: URLQuery
   ) throws(AgentPortError) -> StreamRequest {
-    // A terminal has only one output.
+    // A terminal combines stdout and stderr, so it has no separate error stream.
     let isTerminal = query["tty"] == "1"
     let request = StreamRequest(
       container: container, hasInput: query["input"] == "1", hasOutput: query["output"] == "1",

@@ -3,7 +3,7 @@ public import Base
 /// A request to run a command in a container, or to attach to the container's standard streams.
 public struct StreamRequest: Equatable, Sendable {
   public var container: String
-  /// Empty to attach.
+  /// The command to run; empty to attach.
   public var command: [String]
   public var hasInput: Bool
   public var hasOutput: Bool
@@ -41,11 +41,11 @@ public enum SupervisorFrame: Equatable, Sendable {
   /// The command, or the container that the client was attached to, has exited.
   case exited(code: Int32)
   case failed(String)
-  /// Kills the command, which otherwise outlives its client. An older supervisor ends the session
-  /// at this unknown frame, with the same result.
+  /// Kills the command, which otherwise outlives its client. An older supervisor does not know this
+  /// frame and ends the session, which has the same result.
   case kill
 
-  /// A reader rejects longer payloads.
+  /// The maximum size of a payload. A reader rejects longer ones.
   public static let payloadBytesMax = 4 << 20
 
   fileprivate enum Kind: UInt8 {

@@ -142,7 +142,8 @@ public struct PodSupervisorCore: Core, Sendable {
       guard desired.attempt > observedState[name]?.attempt ?? 0, runningContainers[name] == nil,
         !starting.contains(where: { $0.spec.name == name })
       else { continue }
-      // Spawning the only container also sets the pod's resources.
+      // If no other container runs, the spawn also applies the pod's resources, so no resize is
+      // needed.
       if runningContainers.isEmpty && starting.isEmpty { resizer.applied = desiredState.resources }
       starting.append(desired)
       effects.append(.spawn(desired.spec, attempt: desired.attempt))

@@ -20,7 +20,8 @@ extension StateFileReader {
     self.init(value)
   }
 
-  /// Returns a member that may be omitted. A null is returned too, so that reading it fails.
+  /// Returns a member, or nil if it is omitted. A member that is null is returned, so that reading
+  /// its value fails.
   func optionalMember(_ name: String) -> Self? { value[name].map { _ in self[name] } }
 
   func requirePresent() throws(PodFileError) -> Self { try convertValue("a value") { _ in ifPresent } }

@@ -4,7 +4,7 @@ public import Objects
 /// Computes usage from counter samples. The CPU rate is measured between the newest sample and one
 /// that is at least five seconds older.
 public struct UsageMeter: Sendable {
-  /// The samples, oldest first. Only the first is a full window older than the last.
+  /// The samples, oldest first. Only the first can be older than the last by `windowMin` or more.
   private var samples: [UsageSample] = []
 
   private static let windowMin = Duration.seconds(5)

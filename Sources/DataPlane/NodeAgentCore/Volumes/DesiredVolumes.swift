@@ -24,7 +24,7 @@ struct DesiredVolumeOperations: Sendable {
 
   private struct Entry {
     let operation: DesiredVolumeState
-    /// 0 for the release of a volume that is no longer desired.
+    /// The revision of the operation; 0 for the release of a volume that is no longer desired.
     let revision: Int64
     var retries = RetryState()
   }
@@ -83,7 +83,8 @@ struct DesiredVolumeOperations: Sendable {
     case .failed(let cause): scheduleRetry(name, cause, now: now)
     case .awaitsRestart:
       awaitingRestart.insert(name)
-      // A host process may use the volume too, and no event reports when it stops.
+      // Also retry on a timer, because a host process may use the volume, and no event reports when
+      // it stops.
       scheduleRetry(name, "in use", now: now)
     }
     return revision == 0 ? nil : revision

@@ -20,7 +20,8 @@ struct PodVolumeSet: Equatable, Sendable {
 
   /// The limit for a pod's volumes, for their sources and tokens, and for a container's mounts.
   private static let countMax = 1024
-  /// Projected files are kept in memory that is charged to the agent, and not to the pod.
+  /// The size limit for a pod's projected files. They are kept in memory that is charged to the
+  /// agent, and not to the pod.
   private static let projectedBytesMax = 64 << 20
   private static let pageBytes = 4096
 
@@ -205,7 +206,8 @@ struct PodVolumeSet: Equatable, Sendable {
     var contents = VolumeContents(group: group)
     contents.signals = signals
     for volume in volumes {
-      // A host socket may be missing briefly, and a directory must not be created in its place.
+      // A refresh skips host paths, because a host socket may be missing briefly, and a directory
+      // must not be created in its place.
       if isRefresh, case .fixed(.host) = volume.source { continue }
       do throws(PodError) {
         contents.volumes.append(.init(volume.name, try backing(volume)))

@@ -43,7 +43,8 @@ enum PodVolumeSource: Hashable, Sendable {
     switch try source["medium"].optionalText() ?? "" {
     case "": return .disk
     case "Memory":
-      // Its files count toward the pod's memory, so its size must not exceed that limit.
+      // The volume's files count toward the pod's memory, so its size must not exceed the pod's
+      // memory limit.
       let podLimit = try PodResources(pod.specReader).total.limits.memoryBytes
       return .memory(bytesMax: [podLimit, sizeLimit].compactMap(\.self).min())
     case let medium where medium.hasPrefix(bytes: "HugePages"):

@@ -8,8 +8,8 @@ public struct VolumeSpaceCheck: Sendable {
     self.totalBytes = totalBytes
   }
 
-  /// The largest allowed reservation. Claims are often far larger than their data, so one gets at
-  /// most half of the free space, and leaves twice the default eviction threshold.
+  /// The largest allowed reservation. Claims are often far larger than their data, so a reservation
+  /// takes at most half of the free space, and leaves twice the default eviction threshold free.
   public var bytesMax: Int64 {
     max(0, min(availableBytes / 2, availableBytes - min(totalBytes / 10, 1 << 30)))
   }

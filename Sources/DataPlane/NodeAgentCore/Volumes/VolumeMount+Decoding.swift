@@ -27,7 +27,8 @@ extension VolumeMount {
   ) throws(PodError) -> String {
     var (field, path) = ("subPath", try reader["subPath"].optionalText() ?? "")
     if let expression = try reader["subPathExpr"].optionalText(), !expression.isEmpty {
-      // An empty variable would give the container the parent of the intended directory.
+      // Reject missing or empty variables, which would give the container the parent of the
+      // intended directory.
       var missing: Set<String> = []
       field = "subPathExpr"
       path = try environment.expand(expression, field: "\(reader.path).\(field)") {

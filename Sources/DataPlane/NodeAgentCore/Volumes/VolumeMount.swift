@@ -25,7 +25,7 @@ public struct BindMount: Hashable, Sendable {
 
   public enum MountAccess: String, Sendable {
     case writable
-    /// Mounts below it stay writable.
+    /// The mount is read-only, but mounts below it stay writable.
     case readOnly
     case recursivelyReadOnly
   }

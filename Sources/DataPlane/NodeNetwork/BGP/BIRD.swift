@@ -65,7 +65,8 @@ struct BIRDProcess: Sendable {
     if let reason = try Self.daemon.run(arguments + identity, in: directory) {
       throw Failure("bird failed to start: \(reason)")
     }
-    // BIRD gives the control socket to its own user, which other programs share.
+    // Give the control socket back to root. BIRD makes it owned by `nobody`, a user that other
+    // programs share.
     try Files.setOwner(socket, user: 0, group: 0)
   }
 

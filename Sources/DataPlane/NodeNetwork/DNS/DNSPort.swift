@@ -16,8 +16,8 @@ final class DNSListener {
 
   private static let streamsMax = 1000
   private static let streamsPerClientMax = 200
-  /// The connections that a namespace can have even if the global limit is reached, until the total
-  /// is twice that limit.
+  /// The number of connections that a namespace may have even if the global limit is reached, as
+  /// long as the total is below twice that limit.
   private static let reservedStreams = 100
 
   /// Listens on `endpoint`. Only clients that `serves` approves may keep a connection open.
@@ -35,7 +35,8 @@ final class DNSListener {
     let address = SocketAddress(endpoint)
     let socket = try DatagramSocket.bind(to: address)
     do throws(Errno) {
-      // The proxy makes the address local, and may start later.
+      // Bind even if the address is not local yet, because the proxy makes it local and may start
+      // later.
       let stream =
         if let existing = inherited.take() { existing } else {
           try Socket.listen(on: address, bindsFreely: true)
@@ -44,7 +45,8 @@ final class DNSListener {
         self?.accept($0, from: $1)
       }
     } catch .addressInUse {
-      // dnsmasq listens on all addresses, and Linux lets only UDP share a port with that.
+      // Continue with UDP only. A server such as dnsmasq may listen on all addresses, and Linux
+      // lets only UDP sockets share a port with it.
     }
     datagrams = try UDPPort(socket, loop: loop) { result in
       guard case .success(let (bytes, peer)) = result else { return }

@@ -45,7 +45,8 @@ struct HAProxy: Sendable {
       // An unresponsive process may still hold the ports.
       try ExternalDaemon.send(.kill, to: exchange(&previous, with: []))
     }
-    // A socket of the same name would be shared, and the old process might get our next command.
+    // Use a new socket name. With the same name, both processes would share the socket, and the old
+    // one might receive the next command.
     let newSocket = filePath("admin-\(Hex.zeroPadded(Machine.randomUInt64())).sock")
     let environment = ["\(HAProxyFiles.socketVariable)=\(newSocket)"]
     // The access log goes to the proxy's standard error, which is already collected and rotated.

@@ -48,7 +48,8 @@ public final class IngressServer {
     passwords = PasswordCheckServer(at: haproxy.filePath(HAProxyFiles.proxySocket), loop: loop) {
       host.enqueue(.overloaded(record: $0, $1))
     }
-    // The haproxy of an earlier proxy needs the server even while the store is unavailable.
+    // Start the password server now, because the haproxy of an earlier proxy needs it even while
+    // the store is unavailable.
     startPasswordServer()
     host.setEffectHandler { [weak self] in self?.perform($0) }
     host.enqueue(.start)

@@ -22,7 +22,8 @@ final class PasswordCheckServer {
     (self.path, self.loop, self.onOverload) = (path, loop, onOverload)
   }
 
-  /// Listens, unless it does already or haproxy's directory does not exist.
+  /// Starts listening, unless the server is already listening or haproxy's directory does not
+  /// exist.
   func listen() throws(Errno) {
     if listener != nil, Files.exists(path) { return }
     close()
@@ -34,7 +35,8 @@ final class PasswordCheckServer {
       // The script repeats a request whose connection fails.
       _ = try? TCPConnection(socket, peer: peer, loop: loop, delegate: reader)
     }
-    // Only root and haproxy, whose root directory it is, can reach the socket's directory.
+    // The socket can be world-writable, because only root and haproxy, which is chrooted to the
+    // socket's directory, can reach it.
     try Files.setMode(path, 0o666)
   }
 

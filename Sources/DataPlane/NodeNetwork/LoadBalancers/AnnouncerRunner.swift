@@ -54,7 +54,8 @@ final class AnnouncerRunner {
       if links == nil { links = try HostLinkMonitor(loop: loop) { [weak self] in self?.readLinks() } }
       host.enqueue(.links(try HostLinkMonitor.readLinks()))
     } catch {
-      // A device may be removed during the read. This must not release any address.
+      // The read can fail if a device is removed meanwhile. Such a failure must not release any
+      // address.
       logger.warn("failed to list the host's network interfaces; retrying", ["error": error])
       scheduleLinkReadRetry()
     }

@@ -13,7 +13,8 @@ final class EthernetFrameSocket: EventSource {
     let kind: EthernetFrame.Kind
   }
 
-  /// The limit prevents a flood of frames from starving the loop's other event sources.
+  /// The maximum number of frames to read in one loop iteration, so that a flood of frames cannot
+  /// starve other event sources.
   private static let framesPerIteration = 64
 
   init(_ key: Key, loop: EventLoop, receive: @escaping (EthernetFrame) -> Void) throws(Errno) {

@@ -53,7 +53,7 @@ final class TableFileWatcher {
     let text = try Files.read(path)
     guard text != self.text else { return }
     self.text = text
-    // A failed command with redirected output leaves an empty file.
+    // Reject an empty file, because a failed command with redirected output leaves one.
     guard !text.isEmpty else {
       throw NetworkFeed.Failure(description: "the file is empty; to remove all Services, write []")
     }

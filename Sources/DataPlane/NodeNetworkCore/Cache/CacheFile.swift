@@ -44,7 +44,8 @@ struct CacheFile {
     for (key, value) in changes { entries[key] = value.isEmpty ? nil : value }
   }
 
-  /// Inverted, so that the zeros that a power failure leaves are not a valid empty block.
+  /// Returns the inverted CRC-32C, so that the zeros that a power failure leaves do not form a
+  /// valid empty block.
   private static func checksum(_ body: Bytes) -> UInt32 { ~CRC32C.checksum(body) }
 
   private static func readBlock(_ reader: inout ByteReader) throws(ByteReaderError)

@@ -22,7 +22,8 @@ public struct ServiceCacheWriter: Sendable {
   }
 
   static let bootKey = Bytes("boot")
-  /// Followed by a pod IP. The value is the UID of the pod.
+  /// The key prefix of a pod entry. It is followed by a pod IP, and the value is the UID of the
+  /// pod.
   static let podPrefix = Bytes("pod/")
   private static let appendableBytesMin = 256 << 10
 

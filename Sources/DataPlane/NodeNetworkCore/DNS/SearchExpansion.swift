@@ -49,12 +49,14 @@ struct SearchExpansion {
     else { return [] }
     let steps =
       resolver.searches.dropFirst().compactMap { DomainName($0).flatMap(stem.appending) } + [stem]
-    // In the namespace `br`, the second step for `www.shop.com.br` looks like the first one for
+    // Remember the later steps, so that they are not mistaken for a new search. For example, in the
+    // namespace `br`, the second step for `www.shop.com.br` looks like the first one for
     // `www.shop.com`.
     for step in steps where step.relativeName(in: first) != nil {
       laterSteps.insert((), for: SearchStep(client: client, name: step), until: now + Self.searchTimeMax)
     }
-    // C libraries handle invalid names in a search list differently.
+    // Do not expand a search list that has an invalid name, because C libraries differ in how they
+    // handle one.
     guard steps.count == resolver.searches.count, stem.labels.count <= resolver.dotsThreshold,
       laterSteps.entry(for: SearchStep(client: client, name: name), at: now) == nil
     else { return [] }

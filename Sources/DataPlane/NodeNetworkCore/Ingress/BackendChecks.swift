@@ -35,7 +35,7 @@ public struct BackendChecks: Sendable {
       // These columns are `econ`, `wretr` and `wredis`.
       errors[columns[0]] = [13, 15, 16].reduce(0) { $0 &+ (Int(columns[$1]) ?? 0) }
     }
-    // A reload resets the counts.
+    // Compare the counts for any change, because a reload resets them.
     let suspects = endpoints.filter { backend, servers in
       let count = errors[backend.name] ?? 0
       return !servers.isEmpty

@@ -20,7 +20,8 @@ public struct HAProxyFiles {
   public static let patternsCommand = "show invalid-patterns"
   /// The environment variable that holds the path of haproxy's admin socket.
   public static let socketVariable = "ADMIN_SOCKET"
-  /// The number of maximum-length names that fit on one line of haproxy's certificate list.
+  /// The maximum number of hosts that are excluded from a wildcard certificate. This many names of
+  /// maximum length fit on one line of haproxy's certificate list.
   private static let exceptionsMax = 250
 
   /// `clusterRanges` are the ranges of pod and Service IPs.
@@ -215,7 +216,8 @@ public struct HAProxyFiles {
     let exactHosts = named.map(\.key).filter { !$0.hasPrefix("*") }
     let byWildcard = Dictionary(grouping: exactHosts) { "*" + String($0.drop { $0 != "." }) }
     let lines = named.map { host, file in
-      // haproxy would otherwise prefer a wildcard's ECDSA key to an exact host's RSA key.
+      // Exclude from a wildcard the hosts that have another certificate. haproxy would otherwise
+      // prefer a wildcard's ECDSA key to an exact host's RSA key.
       let exceptions = (byWildcard[host] ?? []).filter { table.certificates[$0] != file }
       return "\(file) \(host)\(exceptions.prefix(Self.exceptionsMax).map { " !\($0)" }.joined())\n"
     }

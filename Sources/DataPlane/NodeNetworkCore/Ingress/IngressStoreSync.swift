@@ -69,7 +69,7 @@ struct IngressStoreSync: Sendable {
       changedNames.formUnion(exchange(&records, with: [:]).keys)
       apply(values)
     case .changed(let changes): if !changes.isEmpty { apply(changes) }
-    // The proxy's own feed already reports that the store is unavailable.
+    // Do not log this, because the proxy's own watch already reports that the store is unavailable.
     case .paused: break
     }
   }

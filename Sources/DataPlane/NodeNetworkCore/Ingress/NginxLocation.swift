@@ -15,7 +15,8 @@ struct NginxLocation: Equatable {
 
   enum Kind: String {
     case exact, prefix, regex
-    /// A literal path that nginx reads as a regular expression, because another one of its host is.
+    /// A literal path that nginx reads as a regular expression, because another path of the same
+    /// host is a regular expression.
     case regexOrPrefix = "regex_or_prefix"
   }
 
@@ -32,7 +33,8 @@ struct NginxLocation: Equatable {
           owner: entry.owner, host: entry.route.host,
           kind: usesRegex && kind != .regex ? .regexOrPrefix : kind, path: path,
           isBlocked: entry.isBlocked)
-        // nginx uses the first regular expression that matches, but the longest prefix.
+        // Among regular expressions, nginx uses the first that matches. Among prefixes, it uses the
+        // longest.
         let length = usesRegex ? written.utf8.count : kind == .exact ? .max : path.utf8.count
         ranked.append(((length, ExactString(written), -ranked.count), location))
       }

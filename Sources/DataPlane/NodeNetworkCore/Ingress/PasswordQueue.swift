@@ -8,7 +8,8 @@ public struct PasswordQueue<Client> {
   /// The clients of each check that is waiting or running. Equal checks are computed once.
   private var clients: [PasswordCheck: [Client]] = [:]
   private var running: PasswordCheck?
-  /// The `start` of the check that ran last. An idle namespace does not accumulate credit.
+  /// The current virtual time: the `start` of the check that ran last. An idle namespace resumes
+  /// from it, so being idle gives no priority.
   private var time = 0
 
   public struct PasswordCheck: Hashable, Sendable {

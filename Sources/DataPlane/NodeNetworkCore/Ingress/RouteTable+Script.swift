@@ -48,7 +48,7 @@ extension RouteTable {
     ]
   }
 
-  /// The hosts that send every request of a listener unchanged to one backend.
+  /// The hosts whose requests on a listener all go unchanged to one backend.
   var directHosts: [(listener: String, host: String, backend: IngressRoute.Backend)] {
     let counts = Dictionary(entries.map { ($0.route.host, 1) }, uniquingKeysWith: +)
     return entries.flatMap { entry -> [(String, String, IngressRoute.Backend)] in

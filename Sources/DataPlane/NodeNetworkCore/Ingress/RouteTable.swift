@@ -36,7 +36,8 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  /// The requests for which only one route can apply.
+  /// The match criteria of a route. Routes with equal criteria match the same requests, so only one
+  /// of them can apply.
   private struct RouteMatchKey: Hashable {
     let host: String
     let key: String
@@ -88,7 +89,8 @@ public struct RouteTable: Equatable, Sendable {
       locations += NginxLocation.locations(of: rules)
     }
     restrictCertificates(within: certificateScopes)
-    // The oldest default backend also serves other hosts, after any that is meant for every host.
+    // The oldest default backend also serves all other hosts, with a lower precedence than any
+    // default backend that specifies no host.
     if var oldest = entries.first(where: { $0.route.match == .rest }) {
       oldest.route.host = ""
       entries.append(oldest)

@@ -64,7 +64,8 @@ public struct ServerList {
     return rows.reduce(into: [:]) { $0[String($1[3])] = ($1[6] == "0", Int($1[7])) }
   }
 
-  /// The name of a server. With session affinity it is the cookie's value, and so it is a hash.
+  /// Returns the name of an endpoint's server. With session affinity, the name is a hash, because
+  /// clients see it as the cookie's value.
   private func serverName(of endpoint: IPEndpoint) -> String {
     let plain = "\(endpoint.address)_\(endpoint.port)"
     guard settings.isSticky else { return plain }

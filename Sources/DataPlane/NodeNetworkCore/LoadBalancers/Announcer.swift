@@ -12,7 +12,7 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
   private let node: String
   private var links: [Link] = []
   private var records: [IPAddress: BalancerRecord] = [:]
-  /// The addresses for which this node is listed, in order.
+  /// The addresses whose load balancer records list this node, in order.
   private var bindings: [AddressBinding] = []
   private var elections: [IPAddress: AnnouncerElection] = [:]
   private var reporter: LeasedReporter<BalancerReport>

@@ -29,7 +29,8 @@ struct AnnouncerElection: Sendable {
   private var claimedTerm: Int64 = 0
   /// The ticks since neighbors may last have learned another MAC address for this IP.
   private var ticksSinceConflict = 0
-  /// The ticks since this node was listed or its process started.
+  /// The ticks since this node was added to the record's list of nodes, or since its process
+  /// started.
   private var age = 0
 
   /// A node is considered down after this many ticks without a heartbeat.
@@ -67,8 +68,8 @@ struct AnnouncerElection: Sendable {
     let isListed = record.nodes.contains(other)
     if isListed { ticksSinceHeartbeat[other] = 0 }
     guard status.isHolder else {
-      // The first node has not claimed the address, so this node keeps it. Only a claim in the
-      // current term promotes this node.
+      // The first node in the record has not claimed the address, so this node keeps it. Its own
+      // claim is moved to the current term only if the first node reports that term.
       if isHolder, other == record.nodes.first, status.term == record.term {
         heldSince = record.term
       }
@@ -90,15 +91,16 @@ struct AnnouncerElection: Sendable {
       (heldSince, ticksSinceClaim) = (nil, 0)
       return
     }
-    // Another node may have taken over during a restart, without being first in the record yet.
+    // Wait for the other nodes' heartbeats first, because one of them may have taken over during a
+    // restart, without being first in the record yet.
     let hasListened =
       ticksSinceHeartbeat.count == record.nodes.count - 1 || age >= Self.timeoutTicks / 2
     let isDesignated =
       precedingNodes.isEmpty && hasStore && hasListened && claimedTerm < record.term
     let takeoverDelay =
       Self.takeoverDelayTicks * precedingNodes.count { ticksSinceHeartbeat[$0] != nil }
-    // Only a recent heartbeat from another node shows that the holder failed, and not this node's
-    // link.
+    // Require a recent heartbeat from another node as evidence that the holder has failed, and not
+    // this node's own link.
     let hasWitness = ticksSinceHeartbeat.contains { $0.value <= Self.timeoutTicks / 2 }
     let isVacant =
       ticksSinceClaim >= Self.timeoutTicks + takeoverDelay && (hasWitness || !needsWitness)

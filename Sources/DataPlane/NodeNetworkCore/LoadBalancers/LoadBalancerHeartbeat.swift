@@ -18,7 +18,8 @@ public struct LoadBalancerHeartbeat: Equatable, Sendable {
 
   /// A locally administered multicast address, which the devices of other hosts ignore.
   public static let group: [UInt8] = [0x03, 0x6B, 0x65, 0x65, 0x6C, 0x01]
-  /// Other programs may use the same EtherType. The digit is the version of the format.
+  /// The prefix that identifies a heartbeat, because other programs may use the same EtherType. The
+  /// digit is the version of the format.
   private static let magic = Bytes("keelson1")
   /// The number of statuses that fit in 1,280 bytes together with the longest node name.
   private static let statusesPerFrame = 32

@@ -76,7 +76,7 @@ private enum NDP {
   static let allNodes = IPAddress.v6(IPv6Address(high: 0xFF02 << 48, low: 1))
   static let allNodesMAC: [UInt8] = [0x33, 0x33, 0, 0, 0, 1]
   private static let icmp: UInt8 = 58
-  /// A packet that still has this hop limit has crossed no router.
+  /// The hop limit of neighbor discovery packets. A packet that still has it has crossed no router.
   private static let hopLimit: UInt8 = 255
   private static let solicitationType: UInt8 = 135
   private static let advertisementType: UInt8 = 136

@@ -12,16 +12,17 @@ enum IsolationRules {
   /// fields, so each element has an isolated pod's address twice.
   static let hairpin = NFTSet("selves", key: [.sourceAddress, .destinationAddress])
 
-  /// Source NAT runs at priority 90 and later. Two chains are needed, because `accept` ends a
-  /// chain.
+  /// The priorities of the egress and ingress chains, which run before source NAT (priority 90 and
+  /// later). Two chains are needed, because `accept` ends a chain.
   private static let egressPriority: Int32 = 49
   private static let ingressPriority: Int32 = 50
-  /// IPVS handles its packets at priority 99, and ports that belong to no Service are rejected at
-  /// 101.
+  /// The priority of the input chain. It runs after IPVS (99), and after the rejection of ports
+  /// that belong to no Service (101).
   private static let inputAfterServices: Int32 = 102
 
-  /// Unlike ARP, solicitations and advertisements are IP packets, and an isolated pod needs them to
-  /// find its gateway. Hosts discard those that a router has forwarded (RFC 4861 section 7.1).
+  /// The rules that accept neighbor solicitations and advertisements. Unlike ARP, these are IP
+  /// packets, and an isolated pod needs them to find its gateway. Hosts discard those that a router
+  /// has forwarded (RFC 4861 section 7.1).
   private static let neighbourDiscovery: [NFTRule] = [135, 136].map { [.icmpType($0), .accept] }
 
   static func isolatedPodSet(_ direction: NetworkPolicy.Direction) -> NFTSet {
@@ -37,7 +38,7 @@ enum IsolationRules {
         makeHookChain("entering", .ingress, .filter(.postrouting, priority: ingressPriority)),
       ])
     for direction in NetworkPolicy.Direction.allCases {
-      // A pod's own node must always get through, for probes.
+      // Always accept traffic from the pod's own node, so that probes work.
       var rules: [NFTRule] = direction == .ingress ? [[.sourceIsLocal, .accept]] : []
       if family == .v6 { rules += neighbourDiscovery }
       rules.append([.isMember(hairpin.key, in: hairpin), .accept])

@@ -37,7 +37,8 @@ struct PolicyFollower: Sendable {
       isListed = true
       return records + previous.subtracting(known).compactMap { decodeRecord(at: $0.bytes, nil) }
     case .changed(let changes): return changes.compactMap { decodeRecord(at: $0.key, $0.value?.value) }
-    // The agent's own session already reports that the store is unavailable.
+    // Do not log this, because the agent's own session already reports that the store is
+    // unavailable.
     case .paused: return []
     }
   }

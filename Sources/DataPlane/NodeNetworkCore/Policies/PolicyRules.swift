@@ -19,10 +19,12 @@ struct PolicyRules: Sendable {
   private let stem: String
   private let family: IPFamily
 
-  /// The kernel accepts names of up to 255 bytes, and a policy name alone may have 253.
+  /// The length at which policy names are truncated. The kernel accepts names of up to 255 bytes,
+  /// and a policy name alone may have 253.
   private static let nameBytesMax = 120
 
-  /// The name of a policy in the kernel. A user can choose long names that give the same result.
+  /// Returns the name of a policy in the kernel. It is not unique, because a user can choose long
+  /// names that give the same result.
   static func shortName(_ name: String) -> String {
     guard name.utf8.count > nameBytesMax else { return name }
     return "\(name.prefix(nameBytesMax))_\(String(CRC32C.checksum(Bytes(name)), radix: 16))"

@@ -46,7 +46,8 @@ extension TypeChecker {
         "_[_]", on: nil, [makeMapCall(list, arguments[0], to: arguments[2]), first], at: offset)
     }
     guard name == "sortBy", arguments.count == 2 else { return nil }
-    // The target is checked only once, or a chain of these macros would take exponential time.
+    // The expansion contains the target only once, or checking a chain of these macros would take
+    // exponential time.
     let pair = [arguments[0], arguments[1]].map {
       SyntaxNode(.call("dyn", target: nil, [$0]), at: offset)
     }

@@ -10,7 +10,8 @@ struct TypeChecker {
   let library: FunctionLibrary
   private let variables: [String: CELType]
 
-  /// A chain of loops can double a type at each step.
+  /// The maximum number of component types in a type. It is needed because a chain of loops can
+  /// double a type's size at each step.
   private static let typeSizeMax = 200
   private static let typeNames: Set = [
     "null_type", "bool", "int", "uint", "double", "string", "bytes", "type", "list", "map",

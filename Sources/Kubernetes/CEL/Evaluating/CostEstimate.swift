@@ -19,7 +19,7 @@ public final class SizeBound: Sendable {
     _ count: Double, item: SizeBound? = nil, key: SizeBound? = nil,
     fields: [String: SizeBound] = [:]
   ) {
-    // This keeps products finite.
+    // Clamp the count, so that products of counts stay finite.
     self.count = min(count, Double(UInt64.max))
     self.item = item
     self.key = key

@@ -19,7 +19,8 @@ struct CELEvaluator {
     budget -= rounded
   }
 
-  /// Comparing, printing and releasing a value are recursive. `dyn` hides depth from the checker.
+  /// The maximum nesting depth of a value, because comparing, printing and releasing a value are
+  /// recursive. It is enforced at run time, because `dyn` hides depth from the checker.
   private static let depthMax = 300
 
   mutating func value(of term: TypedNode) throws(CELRuntimeError) -> Value {
@@ -127,7 +128,7 @@ struct CELEvaluator {
   mutating func insert(_ item: Value, at key: Value, into map: inout ValueMap)
     throws(CELRuntimeError)
   {
-    // A long key has to be hashed.
+    // Charge for the key's size, because a long key has to be hashed.
     try chargeCost(key.sizeAsElement - 1)
     try map.insert(item, at: key)
   }

@@ -48,7 +48,8 @@ extension FunctionLibrary {
     ) {
       .list($0.listValue(0).concatenated(with: $0.listItems(1)))
     }
-    // Kubernetes' estimate is 1, since it joins lists without a copy.
+    // Charge for the copy only at run time. Kubernetes estimates a cost of 1, because it joins
+    // lists without copying them.
     lists.runtimeCost = { (($0[0].size + $0[1].size) / 10).rounded(.down) }
     addOverload("_+_", lists)
   }

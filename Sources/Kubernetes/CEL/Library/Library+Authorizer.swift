@@ -93,7 +93,8 @@ extension FunctionLibrary {
     }
     addQueryBuilderFunction(".namespace", from: ResourceStage.self, to: ResourceStage.self) { $0.namespace = $1 }
     addQueryBuilderFunction(".name", from: ResourceStage.self, to: ResourceStage.self) { $0.name = $1 }
-    // RBAC grants nothing by a selector, so these two cannot change a decision.
+    // RBAC never grants permissions based on selectors, so these two functions cannot change a
+    // decision.
     for name in [".fieldSelector", ".labelSelector"] {
       addQueryBuilderFunction(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
     }

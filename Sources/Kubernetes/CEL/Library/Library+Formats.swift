@@ -18,7 +18,8 @@ private struct FormatValue: OpaqueValue {
     self.init(format.rawValue) { format.accepts($0) ? [] : [message] }
   }
 
-  /// A prefix gets a suffix before it is used as a name, so it may end in a dash.
+  /// The variant of this format for name prefixes. A prefix gets a suffix before it is used as a
+  /// name, so it may end in a dash.
   var prefix: FormatValue {
     FormatValue(name + "Prefix") {
       violations($0.utf8.count > 1 && $0.hasSuffix("-") ? $0.dropLast(2) + "a" : $0)

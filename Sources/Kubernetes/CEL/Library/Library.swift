@@ -5,7 +5,8 @@ public struct FunctionLibrary: Sendable {
   private var overloads: [String: [Overload]] = [:]
   /// The names of the opaque types that expressions may reference.
   private(set) var opaqueTypes: Set<String> = []
-  /// The types that `Type{field: value}` can create, together with those named `Type.*`.
+  /// The names of the types that a `Type{field: value}` literal can create. Each name also allows
+  /// its nested types, such as `Object.spec` for `Object`.
   var structures: Set<String> = []
   var hasBindings = false
 

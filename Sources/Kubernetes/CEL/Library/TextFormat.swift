@@ -11,8 +11,8 @@ struct FormatString {
     let verb: Unicode.Scalar
     let precision: Int
 
-    /// Each verb but `%s` accepts only some types. `name` and `words` describe the verb and these
-    /// types in the error for any other argument.
+    /// The argument types that each verb accepts, except `%s`, which has no restriction. `name`
+    /// describes the verb and `words` describes the types in error messages.
     private static let rules: [Unicode.Scalar: (name: String, types: [CELType], words: String)] =
       [
         "d": ("decimal", [.int, .uint], "integers"), "o": ("octal", [.int, .uint], "integers"),

@@ -22,9 +22,10 @@ public struct IngressRoute: Hashable, Sendable {
   public var gateway = ""
   /// Whether ingress-nginx would match the prefix as a string, instead of by path segments.
   public var isStringPrefix = false
-  /// Whether the rule is literal, although its Ingress uses regular expressions.
+  /// Whether the rule's path is matched literally, although its Ingress uses regular expressions.
   public var isLiteralAmongPatterns = false
-  /// Whether the route captures all requests for its host, in place of rules that are too large.
+  /// Whether this is a placeholder without a backend that makes all requests for its host fail. It
+  /// replaces the host's rules if the Ingress exceeds the size limit.
   public var blocksHost = false
 
   public enum Match: Hashable, Sendable {
@@ -35,7 +36,8 @@ public struct IngressRoute: Hashable, Sendable {
     /// The requests that no rule matches.
     case rest
 
-    /// A match that includes the paths below the literal start of a regular expression.
+    /// A broader match for the literal text before the path's first regular expression operator, as
+    /// a prefix. Exact and default matches are unchanged.
     public var literalStart: Match {
       switch self {
       case .exact, .rest: return self

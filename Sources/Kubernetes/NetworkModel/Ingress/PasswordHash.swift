@@ -3,7 +3,7 @@ import Base
 /// A password hash as `htpasswd` or `openssl passwd` writes it.
 public struct PasswordHash: Hashable, Sendable {
   public let text: String
-  /// The approximate milliseconds that one check takes; 0 for the formats of Apache.
+  /// The approximate time that one check takes, in milliseconds; 0 for Apache's own hash formats.
   public let cost: Int
 
   private static let alphabet = Set(

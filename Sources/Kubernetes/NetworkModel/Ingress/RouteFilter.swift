@@ -55,7 +55,8 @@ public struct RouteFilter: Hashable, Sendable {
 
   // MARK: - Responses
 
-  /// Redirects to a template: every request, or only those for `path`.
+  /// Redirects requests to `location`, which is a template. If `path` is set, only requests for
+  /// that path are redirected.
   public static func redirect(to location: String, status: Int64, path: String? = nil) -> Self {
     Self(
       "redirect",

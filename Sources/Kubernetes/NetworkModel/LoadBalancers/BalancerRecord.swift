@@ -12,7 +12,8 @@ public struct BalancerRecord: Hashable, Sendable {
   /// Incremented whenever the first node changes, so that an outdated record can be detected.
   public private(set) var term: Int64
 
-  /// With three nodes, a node that receives no heartbeats can infer that it is the one that failed.
+  /// The maximum number of nodes in a record. With three, a node that receives no heartbeats can
+  /// infer that it is the one that failed.
   public static let nodesMax = 3
   public static let prefix = Bytes("/network/balancers/")
 

@@ -37,7 +37,7 @@ public struct EndpointsRecord: Hashable, Sendable {
   /// The state of an endpoint. An endpoint in neither state gets no traffic and no DNS name, so it
   /// is omitted from the record.
   public enum State: UInt8, Sendable {
-    /// With `publishNotReadyAddresses`, the slice marks every pod as ready.
+    /// The endpoint is ready. With `publishNotReadyAddresses`, the slice marks every pod as ready.
     case ready = 0
     /// The endpoint is still serving. It has no DNS name, and gets traffic only if no endpoint is
     /// ready.
@@ -85,7 +85,8 @@ extension EndpointsRecord.Endpoint {
 
 // MARK: - Store encoding
 
-/// The groups, if there are any, follow the fields that every release reads.
+/// The binary encoding of the record. The groups, if there are any, come after the fields that
+/// every release reads.
 extension EndpointsRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     ports = try reader.read()

@@ -39,7 +39,8 @@ public struct NodeRecord: Hashable, Sendable {
   }
 }
 
-/// IPv6 and the service ranges follow the fields that every release reads.
+/// The binary encoding of the record. The IPv6 fields and the service ranges come after the fields
+/// that every release reads.
 extension NodeRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     addresses = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []

@@ -116,8 +116,9 @@ extension ServiceRecord {
 
 // MARK: - Store encoding
 
-/// IPv6, load balancer and weight fields follow the fields that every release reads. A proxy that
-/// cannot filter by source therefore never sees a restricted address.
+/// The binary encoding of the record. The IPv6, load balancer and weight fields come after the
+/// fields that every release reads, so an older proxy that cannot filter by source never sees a
+/// restricted address.
 extension ServiceRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []
@@ -151,7 +152,7 @@ extension ServiceRecord: RecordField {
     writer.write(distribution)
     writer.write(isProxied)
     writer.write(creationSeconds)
-    // Most records end here, so an upgrade does not rewrite them.
+    // Omit the newer fields if none is set, so that an upgrade does not rewrite most records.
     guard
       (clusterIPs + externalAddresses).first(of: .v6) != nil || !restrictedAddresses.isEmpty
         || !sourceRanges.isEmpty || healthCheckPort != nil || weights != nil

@@ -31,7 +31,8 @@ public enum ContainerControl {
   public static let privateAddressesAnnotation = "keelson.dev/private-addresses"
   /// The start of a pod's waiting message if its private subnet overlaps a cluster address.
   public static let privateSubnetConflict = "the private subnet"
-  /// A pod annotation with the addresses that do not count as free.
+  /// A pod annotation with the private addresses that must not be chosen when a pod requests any
+  /// free address.
   public static let reservedAddressesAnnotation = "keelson.dev/reserved-addresses"
   /// A pod annotation with a name by which other pods of the namespace can join a `Namespace`.
   public static let sharedNameAnnotation = "keelson.dev/shared-name"

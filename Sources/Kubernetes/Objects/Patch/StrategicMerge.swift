@@ -30,7 +30,8 @@ public enum StrategicMerge {
     var removed: Set<JSONValue> = []
     for member in patch.members where member.name != PatchDirective.retainKeys {
       if let list = PatchDirective.listName(member.name, after: PatchDirective.elementOrder) {
-        // If the patch also has elements for the list, it is merged below, with that member.
+        // If the patch also has elements for the list, the order is applied below, when that member
+        // is merged.
         guard patch[list] == nil, case .array(let elements) = result[list] else { continue }
         let field = shape.memberSchema(list)
         let order = try ElementOrder(member.value, key: field.mergeKey)

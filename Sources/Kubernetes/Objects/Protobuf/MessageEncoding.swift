@@ -10,7 +10,7 @@ struct MessageEncoder {
   func encodeMessage(
     _ value: JSONValue, _ type: TypeSchema, at path: String
   ) throws(ProtobufObjectError) -> Bytes {
-    // Every stored object must have a protobuf form, so the limit is that of JSON.
+    // Use the same depth limit as for JSON, because every stored object must have a protobuf form.
     guard depth <= JSONOptions().depthMax else { throw .tooDeep }
     guard type.form == .fields else {
       guard let bytes = try SpecialTypeCodec.encode(value, type.form, inside: self) else {

@@ -89,7 +89,7 @@ public enum ProtobufObject {
   }
 }
 
-/// runtime.Unknown
+/// The envelope of an encoded object (runtime.Unknown).
 private struct RuntimeUnknown {
   var apiVersion = ""
   var kind = ""

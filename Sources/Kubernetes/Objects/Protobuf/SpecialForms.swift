@@ -175,7 +175,8 @@ enum SpecialTypeCodec {
       }
       buffer.write(varint: UInt64(bitPattern: nanoseconds), field: 1)
     case .any, .anyObject:
-      // Clients compare these bytes with Go's own, as `kubectl rollout undo` does.
+      // Escape the JSON as Go does, because clients such as `kubectl rollout undo` compare these
+      // bytes with their own encoding.
       buffer.write(bytes: Bytes(value.goEscapedText), field: 1)
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
       return try encodeUnion(value, form, inside: encoding)
@@ -201,7 +202,8 @@ enum SpecialTypeCodec {
     _ value: JSONValue, _ form: TypeSchema.JSONForm, inside encoding: MessageEncoder
   ) throws(ProtobufObjectError) -> Bytes? {
     guard let type = Schema.kubernetes.type("apiextensions.v1.JSONSchemaProps") else { return nil }
-    // The union and the schema in it are the same level of JSON.
+    // Do not increase the depth, because the union and the schema in it are at the same JSON
+    // nesting level.
     let inner = encoding
     var buffer = ByteBuffer()
     let schemaField: UInt32 = form == .schemaOrBoolean ? 2 : 1

@@ -35,7 +35,7 @@ public struct EmptyFieldRemover: Sendable {
     for (position, type) in schema.types.enumerated() {
       switch type.form {
       case .fields: typeIndices[type.name] = position
-      // A nested schema may appear wherever a list or a boolean may.
+      // These types are unions that can contain a nested schema, so treat them as a schema.
       case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
         typeIndices[type.name] = schema.typeIndex(SchemaValidator.schemaProperties)
       case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: break

@@ -89,7 +89,7 @@ public final class TypeSchema: Sendable {
     case valid, withoutEmptyFields, withAlwaysWrittenFields
   }
 
-  /// Returns the number for `JSONObject.hasPassed`.
+  /// Returns the number that identifies this type and check in `JSONObject.hasPassed`.
   func cacheKey(of check: CheckKind) -> UInt16 { number * 4 + check.rawValue }
 
   /// How JSON writes a value of the type.

@@ -147,7 +147,7 @@ extension JSONValue {
     case .number: return mayBeQuantity()
     case .string(let text):
       let bytes = text.utf8
-      // A time that is longer than the canonical form in UTC with whole seconds.
+      // Detect a time that is longer than its canonical form, which is in UTC with whole seconds.
       if bytes.count > 20, bytes.dropFirst(10).first == UInt8(ascii: "T") { return true }
       if bytes.first ?? .max <= UInt8(ascii: "9"), mayBeQuantity(),
         Quantity(text).map({ !$0.description.hasSameBytes(of: text) }) == true

@@ -85,8 +85,8 @@ extension JSONValue {
 }
 
 extension Schema {
-  /// Returns the type that defines an object's members, or nil if any member is allowed. A nested
-  /// schema may appear wherever a list or a boolean may.
+  /// Returns the type that defines an object's members, or nil if any member is allowed. For a
+  /// union of a schema with a list or a boolean, that is the type of the schema.
   fileprivate func membersType(of name: String) -> TypeSchema? {
     guard let type = type(name) else { return nil }
     switch type.form {

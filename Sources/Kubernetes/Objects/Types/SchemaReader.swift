@@ -106,7 +106,7 @@ enum SchemaReader {
       case "wire": options.wireType = value
       case "default": options.defaultValue = parseJSON(value)
       case "enum":
-        // This is always the last option, because its values may contain spaces.
+        // `enum` is always the last option, because its values may contain spaces.
         let rest = words[index...].joined(separator: [UInt8(ascii: " ")])
         options.allowed = string(ArraySlice(rest)).dropFirst("enum=".count)
           .split(byte: "|", omittingEmptySubsequences: false).map(String.init)

@@ -57,7 +57,8 @@ extension JSONObject {
 
   subscript<View: ObjectView>(views name: String, omitsEmpty omitsEmpty: Bool = true) -> [View] {
     get { self[list: name].compactMap { $0.object.map { View($0) } } }
-    // Writes are rare, and a specialized copy for each type is slow to compile.
+    // The setter is not specialized, because writes are rare, and a copy for each type is slow to
+    // compile.
     @_semantics("optimize.sil.specialize.generic.never") @inline(never) set {
       self[list: name, omitsEmpty: omitsEmpty] = newValue.map(\.value)
     }

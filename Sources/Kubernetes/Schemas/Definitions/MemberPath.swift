@@ -22,7 +22,7 @@ public struct MemberPath: Hashable, Sendable {
     Self.set(value, at: names.prefix(Self.depthMax), in: &object)
   }
 
-  /// The parsers do not accept deeper objects.
+  /// The maximum depth at which a field is set. The parsers do not accept deeper objects.
   private static let depthMax = 256
 
   private static func set(

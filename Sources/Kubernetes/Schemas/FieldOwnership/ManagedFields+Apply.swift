@@ -6,7 +6,8 @@ public import Objects
 extension ManagedFields {
   /// The manager that owns an object's untracked fields from before its first apply.
   static let beforeFirstApply = "before-first-apply"
-  /// Beyond this many bytes the annotation is emptied (fieldmanager lastAppliedAnnotation).
+  /// The maximum size of the last-applied annotation. A larger value is replaced by an empty string
+  /// (fieldmanager lastAppliedAnnotation).
   private static let lastAppliedBytesMax = 256 << 10
 
   /// Returns the live object with the configuration applied and `metadata.managedFields` updated.
@@ -106,7 +107,8 @@ extension ManagedFields {
       }
       guard let live else { return finalized(configuration, managed, replacing: nil) }
       let merged = walker.merged(configuration, into: live, shape)
-      // The name has no manager, but keeps `metadata` when its last managed field is removed.
+      // Always retain `metadata.name`. It has no manager, but it keeps `metadata` from being
+      // removed together with its last managed field.
       let name = FieldSet(path: [.field("metadata"), .field("name")])
       let retained = FieldSet(union: managed.entries.map(\.fields) + [applied, name])
       let object = pruned(merged, of: before, keeping: retained)

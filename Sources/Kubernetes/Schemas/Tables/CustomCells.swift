@@ -1,7 +1,8 @@
 import JSON
 import Objects
 
-/// The columns of a custom kind are its `additionalPrinterColumns` (apiextensions tableconvertor).
+/// Builds the table of a custom kind from its `additionalPrinterColumns` (apiextensions
+/// tableconvertor).
 extension TableDefinition {
   /// The maximum number of columns shown. Each one adds a cell to every row of a list.
   private static let columnsMax = 100

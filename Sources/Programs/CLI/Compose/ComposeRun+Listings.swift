@@ -75,7 +75,8 @@ extension ComposeInvocation {
 
   func listProjects() async throws {
     let (client, parts) = (try values.apiClient(loop: loop), try filterValues(on: "name"))
-    // Every service has a Service for its name.
+    // Find the projects through their Kubernetes Services. Every Compose service has one, for its
+    // DNS name.
     let found = try await client.list(
       "/api/v1/services?labelSelector=\(ComposeMetadata.project),!\(SwarmMetadata.managed)")
     var rows: [JSONValue] = []

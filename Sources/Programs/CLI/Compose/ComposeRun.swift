@@ -116,7 +116,7 @@ struct ComposeInvocation: Sendable {
       }
       return project
     } catch {
-      // A variable that is not set is often the cause.
+      // Print the warnings too, because an unset variable is often the cause of the error.
       try report(loader.warnings)
       throw error
     }

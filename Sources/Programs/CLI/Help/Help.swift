@@ -53,7 +53,7 @@ enum Help {
 
   private static func printCommandHelp(_ path: [Command]) -> Int32 {
     guard let command = path.last else { return 0 }
-    // A table prints its own summary.
+    // A command with subcommands prints its own summary.
     if case .arguments = command.syntax { printOutput(command.summary + "\n") }
     let names = path.map(\.name)
     let code = path[0].run(names.dropFirst() + ["--help"])

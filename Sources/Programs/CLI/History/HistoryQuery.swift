@@ -16,8 +16,9 @@ struct HistoryQuery: Sendable {
 
   static let pointHelp = "a duration before now (90m, 2d), a time (20:30 or RFC 3339) or a revision"
 
-  /// Converts a local time, such as `20:30` or `2026-12-31 20:30`, because the server may have
-  /// another time zone. Returns any other point unchanged.
+  /// Converts a local time, such as `20:30` or `2026-12-31 20:30`, to an absolute time, because the
+  /// server may have another time zone. Returns any other text, such as a revision or a duration,
+  /// unchanged.
   static func normalizedTimeArgument(_ text: String) throws -> String {
     let shape = String(
       decoding: text.utf8.map { "0123456789".utf8.contains($0) ? UInt8(ascii: "0") : $0 },
@@ -58,7 +59,7 @@ extension HistoryQuery {
     }
     client = try values.historyClient(loop: loop)
     for flag in flags + ["namespace"] where values.isGiven(flag) {
-      // An unset shell variable must not widen an undo.
+      // Reject an empty value, so that an unset shell variable does not widen the scope of an undo.
       guard let text = values.givenText(flag) else { throw InvalidFlagError("--\(flag) must not be empty") }
       parameters[flag] =
         ["since", "until", "from", "to"].contains(flag) ? try Self.normalizedTimeArgument(text) : text

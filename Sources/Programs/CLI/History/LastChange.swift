@@ -29,13 +29,14 @@ struct LastChangeFinder {
     } else if object.objectKey?.kind == .service {
       related += try await workloads(behind: object)
     } else if !object.meta.namespace.isEmpty, object.json["spec"]?["template"] != nil {
-      // Admission may be rejecting its pods.
+      // Also search quotas and limit ranges, because admission may be rejecting the workload's
+      // pods.
       related += [Kind.resourceQuota, .limitRange].map {
         ObjectKey($0, namespace: object.meta.namespace, name: "")
       }
     }
     var query = HistoryQuery(client: client, parameters: ["limit": "10", "controllers": "false"])
-    // Timestamps in a status are rounded down to seconds.
+    // Add one second, because timestamps in a status are rounded down to seconds.
     query.parameters["until"] = pod.map { Self.failureStartTime(of: $0).adding(seconds: 1).rfc3339 }
     var (found, seen) = ([JSONValue](), Set<ObjectKey>())
     for key in related.prefix(Self.objectsMax) where seen.insert(key).inserted {

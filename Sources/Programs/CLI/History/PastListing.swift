@@ -30,7 +30,8 @@ struct HistoricalObjectListing {
       (query.parameters["resource"], query.parameters["name"]) = target
       do {
         let response = try await query.send(.objects)
-        // A duration would mean a later point in the next request.
+        // Pin the revision, because a relative time would refer to a later point in the next
+        // request.
         query.parameters["at"] = response.memberText("revision")
         items += response.at("items").elements
         for warning in response.stringArrayMember("warnings") {

@@ -49,7 +49,8 @@ struct UndoClient {
         if error.status == 403, error.description.contains(bytes: "is forbidden: User \"") {
           throw CommandError("\(error); nothing was changed")
         }
-        // A creation can depend on an earlier step, such as the creation of its namespace.
+        // Ignore rejected creations, because they can depend on an earlier step, such as the
+        // creation of their namespace.
         if step.action != .create, [400, 403, 422].contains(error.status) {
           rejections.append("\(step.title): \(error)")
         }

@@ -75,7 +75,8 @@ struct ObjectDeletion {
       throw ObjectCommandError(
         "error: --force and --grace-period greater than 0 cannot be specified together")
     }
-    // Without --force, a grace period of 0 must not put data at risk.
+    // Without --force, change a grace period of 0 to 1, because an immediate deletion can put data
+    // at risk.
     if grace == 0, !isForced { grace = 1 }
     options = DeleteOptions(gracePeriodSeconds: grace < 0 ? nil : grace, propagation: propagation)
   }

@@ -203,7 +203,8 @@ enum ObjectCommand {
     try? ClusterPlan.read(ClusterDirectory(directory))?.controlPlaneHostsOfWorker
   }
 
-  /// Without this note, a user could assume that the permissions of `$KUBECONFIG` apply.
+  /// Prints a note if `$KUBECONFIG` is set but not used, so that the user does not assume that its
+  /// permissions apply.
   private static func warnOfIgnoredKubeconfig(_ values: FlagValues, clusterPath: String) {
     guard !kubeconfigVariablePaths().isEmpty,
       let local = try? KubeconfigContext(nil, paths: [clusterPath + "/kubeconfig"]),

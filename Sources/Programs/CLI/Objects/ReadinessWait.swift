@@ -74,7 +74,8 @@ struct ReadinessWaiter {
       let classes = try await client.list(.storageClass, in: nil, skipsUnreadable: true).objects
       return Set(classes.filter { $0.json["volumeBindingMode"]?.string == mode }.map(\.meta.name))
     } catch let rejection as Rejection where rejection.code == 403 {
-      // The user of a namespace may not read the classes, but the mode is also an event's reason.
+      // A user with access only to a namespace cannot read storage classes. Use the claims' events
+      // instead, which have the binding mode as their reason.
       var waiting: Set<String> = []
       for namespace in Set(claims.map(\.meta.namespace)) {
         let events = try await client.objects(.event, in: namespace).map { CoreV1.Event($0) }

@@ -66,7 +66,8 @@ private struct WhyCommandRunner {
         if health == nil { health = await ObjectHealthQuery(directory: directory, loop: loop) }
         for line in health?.findingLines(about: object) ?? [] { printOutput(line) }
       }
-      // A bound claim fails for reasons on its node, and not because of a change.
+      // Skip bound claims, because their problems come from their node, and not from a change to an
+      // object.
       if diagnosis.hasCause, object.json["status"]?["phase"] != "Bound",
         let change = await lastChange(before: object)
       {

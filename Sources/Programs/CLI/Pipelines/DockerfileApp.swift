@@ -136,7 +136,8 @@ struct DockerfileAppLauncher {
   /// canary.
   private func followRollout(of image: String) async throws -> StepOutcome {
     let (deployment, rollout) = (application.deployment, application.rollout)
-    // Without the add-on, a user with the `edit` role gets a 403 here.
+    // Treat any status but 200 as no canary, because without the rollouts add-on a user with the
+    // `edit` role gets a 403.
     let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var printed: Set<String> = []

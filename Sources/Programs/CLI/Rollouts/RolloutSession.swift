@@ -37,8 +37,8 @@ struct RolloutSession {
     let metadata = try await api.get(deployment.path)?["metadata"]
     generation = metadata?["generation"]?.int64 ?? 0
 
-    // The kind outlives the add-on if it has objects. Not every user may read the ConfigMap that
-    // enables the add-on.
+    // Check the ConfigMap that enables the add-on, because the Rollout kind outlives the add-on if
+    // it has objects. Only a 404 counts, because not every user may read that ConfigMap.
     let isDisabled =
       try await api.send("GET", ObjectAddress.replicaOverrideSwitch.path).status.rawValue == 404
     guard !isDisabled, let found = try await api.get(address.watchPath)?["items"]?.array else {

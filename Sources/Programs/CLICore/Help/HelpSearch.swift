@@ -65,7 +65,7 @@ public struct HelpSearch: Sendable {
     return corrected == typed ? nil : corrected.joined(separator: " ")
   }
 
-  /// The words must share a paragraph, a table row or the title.
+  /// Returns the match if all query words occur in one paragraph, in one table row or in the title.
   private func match(_ document: Document) -> Match? {
     let names = ([document.name, document.title] + document.aliases).joined(separator: " ")
     let hits = Self.paragraphs(of: document.text).filter(containsAllWords)

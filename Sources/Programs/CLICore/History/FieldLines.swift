@@ -4,7 +4,8 @@ import KubeClientCore
 
 /// Formats the changed fields in a response of the history.
 enum FieldChangeFormatter {
-  /// The cost of matching lines is quadratic, so larger changes are shown as one block.
+  /// The maximum number of lines to compare one by one. The cost is quadratic, so larger changes
+  /// are shown as one block.
   private static let matchedLinesMax = 2000
 
   /// Returns one indented line for each field, or the changed lines for a multi-line string.

@@ -94,8 +94,8 @@ public struct NetworkSnapshot: Sendable {
     guard let address = address(ofNode: node, family),
       let services = serviceRanges.first(of: family)
     else { return nil }
-    // No object records the pod CIDR. It is only used to exclude external IPs, whose rules the
-    // probes then report as missing.
+    // Use a placeholder, because no object records the pod CIDR. The CIDR is only used to exclude
+    // external IPs within it, whose rules the probes then report as missing.
     let placeholderRange = IPRange(only: IPAddress(family, bits: 0))
     return NodeNetworkSettings(nodeAddress: address, clusterRange: placeholderRange, serviceRange: services)
   }

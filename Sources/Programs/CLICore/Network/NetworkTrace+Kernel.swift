@@ -36,7 +36,8 @@ extension NetworkTrace {
           throw TraceInterruption(.route, "\(node) does not forward packets: \(failure)")
         }
         let nodePeer = NetworkPeer(title: node, address: client.address, node: node)
-        // Replies to an external client use a default route, which an isolated network may lack.
+        // Do not check the route to an external client, because replies to it use a default route,
+        // which an isolated network may lack.
         for peer in [server] + (client.node == nil ? [] : [client]) {
           try probeRoute(from: nodePeer, to: peer.address, of: peer.title)
         }

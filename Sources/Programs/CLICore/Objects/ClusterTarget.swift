@@ -23,7 +23,8 @@ public enum ClusterTarget: Equatable, Sendable {
   /// `hasLocalStore` tells whether the user has access to all keys of a store on this host. It may
   /// have to connect, so it is called only if the result depends on it.
   public init(_ selection: SelectionInputs, hasLocalStore: () -> Bool) {
-    // A script that names a missing directory must not reach the cluster of `~/.kube/config`.
+    // `$KEELSON_DIR` disables `~/.kube/config`, so that a script that names a missing directory
+    // does not reach another cluster.
     let hasKubeconfig =
       selection.hasKubeconfigVariable
       || selection.hasDefaultKubeconfig && !selection.hasDirectoryVariable

@@ -21,8 +21,8 @@ public struct HPACKDecoder: Sendable {
   private var nextEvictionIndex = 0
   /// Incremented whenever the dynamic table changes.
   private var generation: UInt64 = 0
-  /// The generation after the previous block. Blocks that use the table are not cached while it
-  /// keeps changing.
+  /// The value of `generation` after the previous block. Blocks that use the dynamic table are not
+  /// cached while the table keeps changing.
   private var lastGeneration: UInt64 = 0
 
   private struct CachedBlock {

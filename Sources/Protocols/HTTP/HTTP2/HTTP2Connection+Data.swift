@@ -22,8 +22,8 @@ extension HTTP2Connection {
     case discarded(HTTP2Event?)
   }
 
-  /// Charges a DATA frame to the flow-control windows and the remaining content length. `bodyBytes`
-  /// excludes padding.
+  /// Subtracts a DATA frame's size from the flow-control windows and the remaining content length.
+  /// `bodyBytes` excludes padding.
   private mutating func admitData(
     _ header: FrameHeader, bodyBytes: Int
   ) throws(HTTP2ConnectionError) -> DataAdmission {

@@ -187,7 +187,8 @@ extension HTTP2Connection {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
     hasReceivedSettings = true
-    // SETTINGS can affect every stream, so it costs more than other control frames.
+    // SETTINGS can affect every stream, so it uses more of `controlBudget` than other control
+    // frames.
     try spendControlBudget(isAck ? 1 : 10)
     guard !isAck else { return nil }
     let before = peerSettings
@@ -195,7 +196,8 @@ extension HTTP2Connection {
       let identifier = UInt16(payload[offset]) << 8 | UInt16(payload[offset + 1])
       let value = payload.bigEndian32(at: offset + 2)
       try peerSettings.apply(identifier: identifier, value: value)
-      // RFC 7541 §4.2: the smallest value received counts, even if a later one is larger.
+      // RFC 7541 §4.2: a reduced table size must be signaled even if a later setting increases it
+      // again.
       if identifier == HTTP2Settings.headerTableIdentifier && value < 4096 {
         needsTableSizeUpdate = true
       }

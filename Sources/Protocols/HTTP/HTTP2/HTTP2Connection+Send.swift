@@ -159,8 +159,8 @@ extension HTTP2Connection {
     ).write(into: &output)
     streams[slot].sendWindow -= bytes
     sendWindow -= bytes
-    // In response to data, the peer sends a WINDOW_UPDATE for each read, and PINGs to measure the
-    // connection.
+    // Increase the budgets, because the peer responds to data with a WINDOW_UPDATE for each read,
+    // and with PINGs to measure the connection.
     controlBudget.replenish(4)
     windowUpdatesAllowed = min(
       windowUpdatesAllowed + bytes / Self.bytesPerUpdate, Self.windowUpdatesAllowedMax)

@@ -81,10 +81,11 @@ public struct HTTP2Connection: Sendable {
 
   static let recentResetsMax = 64
 
-  /// The data bytes that justify one WINDOW_UPDATE. A peer that reads 1 KiB at a time sends two per
-  /// read, for the stream and for the connection.
+  /// The number of sent data bytes for which the peer may send one WINDOW_UPDATE. A peer that reads
+  /// 1 KiB at a time sends two per read: one for the stream and one for the connection.
   static let bytesPerUpdate = 512
-  /// Go clients allow 1 GiB in flight, and may read all of it later.
+  /// The upper bound of `windowUpdatesAllowed`. Go clients allow 1 GiB of data in flight, and may
+  /// send the window updates for all of it later.
   static let windowUpdatesAllowedMax = (1 << 30) / bytesPerUpdate
 
   /// Writes the connection preface and SETTINGS to the output.

@@ -26,8 +26,8 @@ public enum HTTP2ConnectionError: Error, Equatable, Sendable {
   case frameTooLarge(bytes: Int)
   /// A frame's length does not fit its type (RFC 9113 §6).
   case badFrameSize(type: UInt8, bytes: Int)
-  /// A frame type is not allowed on its stream: stream 0, an idle stream, or an ID of the wrong
-  /// side.
+  /// A frame type is not allowed on its stream: stream 0, an idle stream, or a stream ID that only
+  /// the other endpoint may use.
   case badStream(type: UInt8, stream: UInt32)
   /// Padding as long as the payload or longer (RFC 9113 §6.1).
   case badPadding(stream: UInt32)

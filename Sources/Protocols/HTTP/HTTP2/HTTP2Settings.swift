@@ -82,18 +82,19 @@ public struct HTTP2Limits: Equatable, Sendable {
   /// The largest accepted frame payload, 16,384...16,777,215. Advertised in SETTINGS.
   public var frameBytesMax = 16_384
   /// The maximum decoded size of a header list (RFC 9113 §6.5.2), advertised in SETTINGS: 1 MiB
-  /// plus ten fields, as in Go's servers. A larger list ends its stream, or the connection if its
-  /// encoded size also exceeds `headerBlockBytesMax`.
+  /// plus the overhead of ten fields, as in Go's servers. A larger list ends its stream, or the
+  /// connection if its encoded size also exceeds `headerBlockBytesMax`.
   public var headerListBytesMax = 1 << 20 + 320
-  /// The maximum number of HEADERS and CONTINUATION frames per header block, plus one for every 8
-  /// KiB received.
+  /// The maximum number of HEADERS and CONTINUATION frames per header block. One more frame is
+  /// allowed for every 8 KiB received.
   public var headerBlockFramesMax = 64
   /// The number of unfinished streams that the peer may reset per second.
   public var resetsMax = 2_000
   /// The maximum encoded size of a header block. It leaves space for oversized blocks, which are
   /// read and then rejected.
   var headerBlockBytesMax: Int { 4 * headerListBytesMax }
-  /// The number of control frames allowed per second that are unrelated to useful work.
+  /// The number of control frames that the peer may send per second, in addition to those that
+  /// requests and data transfer require.
   public var controlFramesMax = 10_000
   /// The number of stream errors allowed per second.
   public var streamErrorsMax = 1_000

@@ -5,7 +5,7 @@ enum HeaderValidator {
   struct ValidationResult: Equatable {
     var isWellFormed: Bool
     var contentLength: UInt64?
-    /// `:status` 100...199.
+    /// Whether `:status` is in 100...199.
     var isInformational = false
 
     static let malformed = ValidationResult(isWellFormed: false)

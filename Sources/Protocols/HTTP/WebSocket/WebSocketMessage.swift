@@ -41,8 +41,8 @@ public struct WebSocketMessage: Hashable, Sendable {
   /// The message as a server sends it.
   public var encoded: Bytes { encoded(from: .server) }
 
-  /// Returns the message as one frame. A client's mask is zero, so use it only within TLS: masks
-  /// protect proxies that read the connection.
+  /// Encodes the message as one frame. A client frame uses an all-zero mask, so send it only over
+  /// TLS: masking exists to protect proxies that can read the connection.
   public func encoded(from sender: Sender) -> Bytes {
     let masked: UInt8 = sender == .client ? 0x80 : 0
     var frame = ByteBuffer(capacity: payload.count + 14)

@@ -58,7 +58,8 @@ public struct FieldPositions: Sendable {
     return (node, location, true)
   }
 
-  /// Returns the positions with a list element as the document root.
+  /// Returns the positions relative to an element of the top-level list `name`. Returns `self` if
+  /// the element does not exist.
   public func rootedAtElement(_ index: Int, of name: String) -> FieldPositions {
     guard nodes.indices.contains(root),
       let member = nodes[root].members.last(where: { $0.name.hasSameBytes(of: name) }),

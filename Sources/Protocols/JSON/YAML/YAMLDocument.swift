@@ -13,9 +13,10 @@ public struct YAMLOptions: Hashable, Sendable {
 
   public enum Dialect: Hashable, Sendable {
     case kubectl
-    /// A plain scalar such as `Y`, `022` or `8.0` stays a string, since its parsed value would be
-    /// written differently. A mapping's own keys override those of `<<`, regardless of order. A
-    /// value tagged `!reset` or `!override` is wrapped in an object with the tag as its only key.
+    /// The dialect of Compose files. A plain scalar such as `Y`, `022` or `8.0` stays a string,
+    /// since its parsed value would be written differently. A mapping's own keys override those of
+    /// `<<`, regardless of order. A value tagged `!reset` or `!override` is wrapped in an object
+    /// with the tag as its only key.
     case compose
   }
 

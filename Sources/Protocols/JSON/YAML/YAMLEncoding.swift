@@ -36,7 +36,8 @@ public enum YAMLEncoding: Sendable {
     } else if start.starts(with: [0xFF, 0xFE]) {
       self = .utf16(isBigEndian: false)
     } else {
-      // Without a mark, the first character is ASCII, so its zero bytes identify the encoding.
+      // Without a byte-order mark, the first character must be ASCII, so the positions of its zero
+      // bytes identify the encoding.
       switch start.map({ $0 == 0 }) {
       case [true, true, true, false]: self = .utf32(isBigEndian: true)
       case [false, true, true, true]: self = .utf32(isBigEndian: false)

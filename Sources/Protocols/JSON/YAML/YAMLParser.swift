@@ -136,7 +136,8 @@ struct YAMLParser {
   /// Checks the size and the depth of the document with an alias expanded.
   private mutating func countAlias(of value: ParsedValue, at location: TextPosition) throws(YAMLError) {
     let size = JSONSize(of: value.json)
-    // Members that a merge has replaced are not in the value, but their positions are copied.
+    // Also count the values: members that a merge key has overridden are not in the JSON value, but
+    // their positions are copied.
     aliasBytes += max(size.bytes, 2 * value.count)
     guard aliasBytes <= options.aliasBytesMax else {
       throw makeError(.aliasesTooLarge(limit: options.aliasBytesMax), at: location)

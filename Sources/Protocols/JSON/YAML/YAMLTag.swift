@@ -139,7 +139,7 @@ enum YAMLTag: String {
     return JSONNumber(Int64(truncatingIfNeeded: 0 &- magnitude))
   }
 
-  /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`
+  /// Parses a float of the form `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`.
   private static func parseFloat(_ unsigned: String, _ isNegative: Bool) -> JSONValue? {
     var rest = Substring(unsigned)
     let integerPart = consumeDigits(&rest)

@@ -24,7 +24,7 @@ struct YAMLToken {
     case value
     case alias(String)
     case anchor(String)
-    /// As written, with its `!`.
+    /// A tag as written in the source, including its `!`.
     case tag(String)
     /// A plain scalar has no quotes and may resolve to a type other than string.
     case scalar(String, isPlain: Bool)

@@ -71,7 +71,8 @@ public final class GRPCClient {
       path: path, metadata: metadata, timeout: timeout,
       messageBytesMax: settings.messageBytesMax, loop: loop, handler: handler)
     waiting.append(call)
-    // Deferred, so that the caller has the call, and can send on it, before it starts.
+    // Deferred, so that this method returns, and the caller can send messages, before the call
+    // starts.
     loop.atIterationEnd { [self] in startWaitingCalls() }
     return call
   }
@@ -168,7 +169,8 @@ public final class GRPCClient {
   }
 
   private func failWaitingCalls(_ error: GRPCCallError) {
-    // Calls that a handler starts now use a new connection.
+    // Empty the queue first, so that calls started by the handlers do not fail too but use a new
+    // connection.
     var failed = Deque<GRPCCall>()
     swap(&failed, &waiting)
     while let call = failed.popFirst() { call.end(error) }

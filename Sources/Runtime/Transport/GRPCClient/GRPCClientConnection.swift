@@ -38,7 +38,8 @@ final class GRPCClientConnection: ChannelDelegate {
   private static let statusOK: Bytes = "200"
 
   private enum HeaderCacheLimits {
-    /// Exceeds the method count of any service. Limits memory if a caller uses arbitrary paths.
+    /// The maximum number of cached header blocks. It exceeds the method count of any service, and
+    /// limits memory if a caller uses arbitrary paths.
     static let sharedBlocks = 64
   }
 
@@ -188,7 +189,8 @@ final class GRPCClientConnection: ChannelDelegate {
     }
     if let pinged = pingedAt {
       guard loop.now - pinged >= settings.keepAliveTimeout else { return }
-      // The ping is queued after a large request that the server is still receiving.
+      // Extend the timeout while the server's host acknowledges data, because the ping may be
+      // queued behind a large request.
       if let acknowledged = channel?.progress?.acknowledgedCount, acknowledged > acknowledgedAtPing
       {
         acknowledgedAtPing = acknowledged

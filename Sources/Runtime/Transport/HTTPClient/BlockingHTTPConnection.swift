@@ -42,7 +42,7 @@ public final class BlockingHTTPConnection: Sendable {
   deinit {
     moveToCurrentThread()
     state.connection.cancel()
-    // Pending work refers to the loop, and would keep its descriptors open.
+    // Run the pending work, because it retains the loop and would keep the loop's descriptors open.
     runOneIteration()
   }
 

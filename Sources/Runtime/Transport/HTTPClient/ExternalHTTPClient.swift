@@ -34,7 +34,7 @@ public struct ExternalHTTPClient: Sendable {
     } catch {
       return loop.submitLocally { completion(.failure(error)) }
     }
-    // A persistent connection accepts a response that ends without TLS's close_notify.
+    // With `keepsAlive`, the connection accepts a response that ends without a TLS close_notify.
     let connection = HTTPConnection(to: route, keepsAlive: true, loop: loop, settings: settings)
     connection.fetch(HTTPClient.Request(request), timeout: timeout, bodyBytesMax: bodyBytesMax) {
       connection.cancel()
@@ -42,7 +42,8 @@ public struct ExternalHTTPClient: Sendable {
     }
   }
 
-  /// The async form. Cancelling the task does not cancel the request.
+  /// Sends a request once and returns the response. Cancelling the task does not cancel the
+  /// request.
   public func send(_ request: ExternalRequest, timeout: Duration) async throws(HTTPClientError)
     -> HTTPResponse
   {
@@ -52,7 +53,8 @@ public struct ExternalHTTPClient: Sendable {
     }.get()
   }
 
-  /// Sends a GET request, follows redirects, and retries after a status that is temporary.
+  /// Sends a GET request, follows redirects, and retries if the status indicates a temporary
+  /// failure.
   public func get(_ url: URL, fields: HeaderFields = [:], timeout: Duration) async throws
     -> HTTPResponse
   {

@@ -104,7 +104,8 @@ public struct HTTPClient: Sendable {
       completion: completion)
   }
 
-  /// The async form. Cancelling the task does not cancel the request.
+  /// Sends a request once and returns the response. Cancelling the task does not cancel the
+  /// request.
   public func send(
     _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = [:], body: Bytes = Bytes(),
     timeout: Duration
@@ -163,7 +164,8 @@ public struct HTTPClient: Sendable {
     attemptRequest(over: index.map(removeIdleConnection))
   }
 
-  /// The async form. Cancelling the task does not cancel the request.
+  /// Sends a request over an idle or a new connection and returns the response. Cancelling the task
+  /// does not cancel the request.
   public func send(
     _ request: Request, to server: Server, timeout: Duration
   ) async throws(HTTPClientError) -> HTTPResponse {
@@ -220,7 +222,8 @@ public struct HTTPClient: Sendable {
       }
       state.queueConnection?.cancel()
       state.failoverCount += 1
-      // The server may just have closed the idle connection, so it gets another attempt.
+      // A failure on a reused connection is not counted, because the server may just have closed
+      // the idle connection.
       let failures = isReused ? failures : failures + 1
       if failures < servers.count { return sendFirstQueued(failures: failures) }
       var failed = exchange(&state.queue, with: Deque())

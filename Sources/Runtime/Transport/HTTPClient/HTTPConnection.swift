@@ -19,10 +19,11 @@ public final class HTTPConnection {
   private var channel: Channel?
   private var timer: LoopTimer?
   private var isPaused = false
-  /// The TLS context for the server, until a proxy has opened a tunnel and the handshake is done.
+  /// The TLS context for the handshake with the server inside a proxy tunnel. Nil after the
+  /// handshake, or if there is no tunnel.
   private var tunnelTLS: TLSContext?
   private var tunnelRequest: TunnelRequest?
-  /// The proxy of a plain HTTP server, which forwards each request itself.
+  /// The proxy that forwards each request without a tunnel. It is set only for plain HTTP.
   private let forwardProxy: HTTPProxy?
   /// The owner of the channel after the server has switched protocols.
   private var upgradeDelegate: (any ChannelDelegate)?
@@ -91,7 +92,7 @@ public final class HTTPConnection {
     guard let channel else { preconditionFailure("a head comes over a connection") }
     self.channel = nil
     upgradeDelegate = delegate
-    // The new protocol's first bytes may have come in one read with the head.
+    // The first bytes of the new protocol may have arrived in the same read as the response head.
     handler = { [unowned channel] event in
       if case .body(let bytes) = event { delegate.received(bytes, on: channel) }
     }
@@ -181,7 +182,8 @@ public final class HTTPConnection {
 extension HTTPConnection: ChannelDelegate {
   public func opened(_ channel: Channel) {
     guard handler != nil else { return channel.abort() }
-    // A channel opens a second time after the handshake in a tunnel.
+    // With a tunnel, `opened` is called twice: after connecting to the proxy, and after the TLS
+    // handshake with the server.
     if exchange(&self.channel, with: channel) == nil, tunnelTLS != nil, let proxy = server.proxy {
       var request = ByteBuffer()
       tunnelRequest = TunnelRequest(to: "\(server.endpoint)", through: proxy, into: &request)
@@ -205,7 +207,7 @@ extension HTTPConnection: ChannelDelegate {
   public func peerClosed(_ channel: Channel) {
     if let upgradeDelegate { return upgradeDelegate.peerClosed(channel) }
     isUsable = false
-    // A body without a length ends here.
+    // The end of the stream completes a body that has no declared length.
     var events: [HTTP1Event] = []
     parser.receiveEnd(into: &events)
     handle(events)
@@ -215,8 +217,8 @@ extension HTTPConnection: ChannelDelegate {
   public func congestionChanged(_ channel: Channel) { upgradeDelegate?.congestionChanged(channel) }
 
   public func closed(_ channel: Channel, because reason: ChannelCloseReason) {
-    // Simple servers end a response without a length by closing without close_notify. Go accepts
-    // that.
+    // Some servers end a response that has no declared length by closing the connection without
+    // close_notify. Go's client accepts that too.
     if keepsAlive, case .tls(.truncated) = reason { return peerClosed(channel) }
     self.channel = nil
     finishRequest(.failed(.truncated(reason)))

@@ -252,7 +252,8 @@ final class HTTP1ServerHandler {
   func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
     guard var response = activeResponse(to: stream) else { return }
     var all = fields
-    // Without chunks, only the connection's end can end the body (RFC 9112 section 6.3).
+    // Without chunked encoding, the end of the body can be signaled only by closing the connection
+    // (RFC 9112 section 6.3).
     response.body = response.isChunkable ? .chunks : .untilClose
     if response.isChunkable {
       all.append("transfer-encoding", "chunked")

@@ -5,7 +5,8 @@ internal import Linux
 
 /// The HTTP/2 handler of a server connection. Each stream is a gRPC call or a plain request.
 ///
-/// A stream that is in neither table was rejected or has ended, and its remaining input is dropped.
+/// A stream that is in neither `calls` nor `requests` was rejected or has ended, and its remaining
+/// input is dropped.
 final class HTTP2ServerHandler {
   unowned let connection: ServerConnection
   /// A copy of the connection's number, since each use of an unowned reference is costly.
@@ -136,8 +137,8 @@ final class HTTP2ServerHandler {
       return progressMonitor?.isPeerReading(progress, at: now, ackTimeout: limits.keepAliveTimeout)
         == true
     }
-    // The client's host has buffered the rest, and its read progress is not visible. Assume 8 KiB
-    // per second.
+    // The client's host has acknowledged all output, but how much the client has read is unknown.
+    // Assume that it reads 8 KiB per second.
     let unread = Duration.seconds(connection.sentSinceReceived >> 13)
     return now - pinged < min(unread, Self.unreadTimeoutMax)
   }

@@ -365,7 +365,8 @@ public final class HTTPServer {
     connections[stream.connection]?.sendMessage(message, on: stream.stream)
   }
 
-  /// Announces a message whose bytes follow by `sendMessagePart`, with nothing else between them.
+  /// Starts a message whose bytes are sent with `sendMessagePart`. Nothing else may be sent on the
+  /// stream until the message is complete.
   public func startMessage(byteCount: UInt32, on stream: HTTPStreamID) {
     connections[stream.connection]?.startMessage(byteCount: byteCount, on: stream.stream)
   }

@@ -26,7 +26,8 @@ struct OpenCalls {
 
   var streams: [UInt32] { calls.keys }
 
-  // These are mutating only so that the owning class borrows the table instead of copying it.
+  // These methods are `mutating` only so that the owning class borrows this struct instead of
+  // copying it.
   mutating func call(_ stream: UInt32) -> Call? { calls[stream] }
   mutating func contains(_ stream: UInt32) -> Bool { calls.index(forKey: stream) != nil }
 

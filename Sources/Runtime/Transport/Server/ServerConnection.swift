@@ -45,7 +45,8 @@ final class ServerConnection: Channel {
     try super.init(
       accepting: socket, peer: address, loop: server.loop, settings: settings, delegate: nil)
     do {
-      // Detects a failed client host within a minute, which ends its watches.
+      // TCP keep-alive detects a failed client host within a minute, so that the client's watches
+      // are ended.
       try setKeepAlive(idleSeconds: 30, intervalSeconds: 10, probes: 3)
     } catch {
       abort()

@@ -10,13 +10,15 @@ import StoreServerCore
 final class AccessScenario {
   let calls: ScriptedCalls
   private unowned let world: SimulationWorld
-  /// The keys whose permission was revoked, with every outcome known.
+  /// The keys whose permission is known to be revoked, with no grant of unknown outcome
+  /// outstanding.
   private var revokedKeys: [Bytes] = []
   private var keyCount = 0
   /// The highest applied index when authentication was enabled.
   private var enabledIndex: LogIndex?
   private var leaseCount: Int64 = 0
-  /// The last client that was granted the lock, and until when it may rely on that.
+  /// The lease of the last client that acquired the lock, and the time until which that client may
+  /// assume that it holds the lock.
   private var holder: (lease: Int64, until: Instant)?
 
   private static let root = userIdentity("root")
@@ -75,7 +77,8 @@ final class AccessScenario {
 
   // MARK: - Permissions
 
-  /// Each round has its own key, since a grant with an unknown outcome may be applied at any time.
+  /// Runs one round of granting, using and revoking a permission. Each round uses a new key,
+  /// because a grant with an unknown outcome may still be applied later.
   private func grantAndRevoke() {
     keyCount += 1
     let key = Bytes("key\(keyCount)")
@@ -91,8 +94,8 @@ final class AccessScenario {
   }
 
   private func writeGrantedKey(_ key: Bytes) {
-    // A member that has not yet seen authentication enabled ignores tokens. The write is then
-    // rejected with an error that both etcd's client and Keelson's retry.
+    // A member that has not yet applied the change that enables authentication ignores tokens. The
+    // write then fails with an error on which both etcd's and Keelson's clients retry.
     let mayIgnoreToken = appliedIndexes.contains { $0 < enabledIndex ?? $0 }
     calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
       if status == .userNameEmpty, mayIgnoreToken { return writeGrantedKey(key) }
@@ -145,7 +148,8 @@ final class AccessScenario {
 
   private func scheduleLockContention() { calls.runAfterRandomDelay(upTo: 200) { [unowned self] in contendForLock() } }
 
-  /// Half of the calls that time out are repeated with the same lease, mostly at another member.
+  /// Requests the lock. Half of the calls that time out are retried with the same lease, usually on
+  /// another member.
   private func acquireLock(_ lease: Int64, expiry: Instant) {
     let method: RPCMethod = world.random.randomBool(Probability(1, in: 2)) ? .lock : .campaign
     let request = LockRequest(name: Bytes(Self.queue), lease: lease)
@@ -156,7 +160,8 @@ final class AccessScenario {
     }
   }
 
-  /// A client may rely on the lock until it unlocks, or until its lease could have expired.
+  /// Records that a client has acquired the lock, and checks that no other client holds it. A
+  /// client holds the lock until it unlocks, or until its lease could have expired.
   private func holdLock(_ lease: Int64, expiry: Instant) {
     world.counters.lockGrants += 1
     guard world.queue.now < expiry else { return scheduleLockContention() }

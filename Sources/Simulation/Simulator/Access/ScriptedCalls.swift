@@ -16,7 +16,7 @@ final class ScriptedCalls {
     self.world = world
   }
 
-  /// Runs `work` after a random time below this bound.
+  /// Runs `work` after a random delay of at most `milliseconds`.
   func runAfterRandomDelay(upTo milliseconds: Int, then work: @escaping () -> Void) {
     runAfter(.milliseconds(1 + world.random.randomBelow(milliseconds)), work)
   }
@@ -27,7 +27,8 @@ final class ScriptedCalls {
     world.queue.schedule(.script(timer: timerCount), after: delay)
   }
 
-  /// Makes a call, and cancels it after a random timeout. Code 14 is an unknown outcome.
+  /// Makes a call, and cancels it after a random timeout. Status code 14 (Unavailable) means that
+  /// the outcome is unknown.
   func call(
     _ method: RPCMethod, _ request: some ProtobufMessage, as identity: ClientIdentity?,
     then completion: @escaping (EtcdStatus) -> Void

@@ -208,8 +208,8 @@ public struct LinearizabilityChecker {
     for revision: Int64, _ state: ModelStore, _ used: Set<Int>
   ) -> [CandidateWrite] {
     var list: [CandidateWrite] = []
-    // A revocation acknowledged at this revision either created it, or came later and found no keys
-    // on the lease.
+    // A lease revocation that was acknowledged at this revision either created the revision, or ran
+    // later and found no keys attached to the lease.
     for index in revocations[revision] ?? [] {
       guard case .leaseRevoke(let request) = operations[index].request,
         state.leases.contains(request.id)
@@ -233,8 +233,9 @@ public struct LinearizabilityChecker {
     return list
   }
 
-  /// Whether reads allow these events. A hung disk leaves many writes without a response, and
-  /// rejecting them early keeps the search within its bound.
+  /// Returns whether these events at `revision` are consistent with the observed reads. A hung disk
+  /// leaves many writes without a response, and ruling them out early keeps the search within
+  /// `stepsMax`.
   private func areAllowedByReads(_ events: [Event], at revision: Int64) -> Bool {
     let put = Set(events.filter { $0.type == .put }.compactMap(\.kv?.key))
     let changesStableKey = events.compactMap(\.kv?.key).contains { key in

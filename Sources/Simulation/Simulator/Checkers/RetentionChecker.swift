@@ -37,8 +37,8 @@ public struct RetentionChecker: Sendable {
     violations.append("revision \(revision) is compacted after \(age)")
   }
 
-  /// Checks that a member retains no overdue history after a revision. The member must have had a
-  /// leader for `retentionMax`.
+  /// Checks that a member that has compacted up to `revision` retains no history older than
+  /// `retentionMax`. The member must have had a leader for `retentionMax`.
   public mutating func checkRetained(
     since revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {

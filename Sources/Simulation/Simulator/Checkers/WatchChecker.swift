@@ -20,7 +20,8 @@ public enum WatchChecker {
     }
   }
 
-  /// A run that ended with a compaction may lack its last events, but must have no gaps.
+  /// Returns the first violation in a run of deliveries, or nil. A run that ended with a compaction
+  /// may lack its last events, but must have no gaps.
   private static func violation(
     in run: WatchRecord.ContiguousDeliveries, of request: WatchCreateRequest, events: [Int64: [Event]],
     last: Int64?

@@ -4,9 +4,9 @@ import ClusterHistory
 import JSON
 import Objects
 
-/// The scenario `history`: three real recorders follow a real key space, through crashes, disk
-/// errors, compactions and lost disks. Afterwards, each must return the exact state at every
-/// revision, or report a gap.
+/// The `history` scenario: three real history recorders watch a real key space during crashes, disk
+/// errors, compactions and disk losses. Afterwards, each recorder must return the exact state at
+/// every revision, or report a gap.
 public enum HistorySimulation {
   public struct Report: Equatable, Sendable {
     public internal(set) var violations: [String] = []
@@ -21,7 +21,8 @@ public enum HistorySimulation {
   /// Runs one seed to its end. Deterministic.
   public static func run(seed: UInt64) -> Report {
     var random = PRNG(seed: seed)
-    // In other runs, the first recorder only crashes. No recorder may then have a gap at the end.
+    // If gaps are not allowed, the first recorder suffers no fault other than crashes, and no
+    // recorder may have a gap at the end.
     let allowsGaps = seed % 2 == 0
     let world = HistorySimulationWorld(bytesMax: seed % 4 == 0 ? 4 << 10 : 32 << 10, random: random.fork())
     for _ in 0..<150 {

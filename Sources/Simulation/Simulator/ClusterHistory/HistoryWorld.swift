@@ -119,7 +119,8 @@ final class HistorySimulationWorld {
     for _ in 0..<400 { hosts.forEach(step) }
   }
 
-  /// Returns the body of the first response that does not report an outage.
+  /// Sends a request, retries it while there is no response or the status is 503, and returns the
+  /// response body.
   func request(_ route: String, of host: Host) -> JSONValue {
     for _ in 0..<20 {
       var outcome: APIResponse??

@@ -44,7 +44,8 @@ extension SimulatedControlPlane {
     }
   }
 
-  /// Compacts up to about the observer's revision, which no watch may depend on.
+  /// Compacts the store up to a revision at or shortly before the observer's. Watchers must
+  /// tolerate the loss of that history.
   private func compact() {
     let revision = observer.revision - Int64(world.random.randomBelow(5))
     guard revision > 1 else { return }

@@ -72,7 +72,7 @@ final class SimulatedControlPlane {
     }
   }
 
-  /// The store's content, as far as the observer has seen it.
+  /// The store's content at the last revision that the observer has received.
   var view: ClusterView { observer.view }
 
   var now: WallTime { world.queue.now.wall }

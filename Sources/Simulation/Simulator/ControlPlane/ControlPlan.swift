@@ -46,7 +46,8 @@ struct ControlPlaneFaultPlan {
     actionCount = 4 + random.randomBelow(6)
     userPause = [200, 800, 2_500][random.randomBelow(3)]
     let faultKindCount = 1 + random.randomBelow(4)
-    // Faults that interrupt a leader in the middle of a plan find the most bugs.
+    // Select these faults more often, because interrupting a leader between the writes of one plan
+    // finds the most bugs.
     let kinds = Fault.allCases + [.pauseBehindWrites, .pauseBehindWrites, .killBehindWrites]
     let chosen = (0..<faultKindCount).map { _ in kinds[random.randomBelow(kinds.count)] }
     faults = isFaultFree ? [] : chosen

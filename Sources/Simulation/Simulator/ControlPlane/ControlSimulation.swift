@@ -20,7 +20,7 @@ public enum ControlPlaneSimulation {
     public var reads = 0
     public var userWrites = 0
     public var revisions = 0
-    /// Revisions that charged several quotas.
+    /// The number of revisions that updated the usage of several quotas.
     public var sharedCharges = 0
     public var simulatedSeconds = 0
 

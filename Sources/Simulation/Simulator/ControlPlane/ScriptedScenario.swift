@@ -9,8 +9,8 @@ import Reconcilers
 struct ScriptedScenario: ClusterScenario {
   let reconcilers: [any Reconciler]
   let checkers: [any HistoryChecker]
-  /// None, because a script may immediately undo an action. Tests check coverage across many seeds
-  /// instead.
+  /// No milestones are required, because a script may immediately undo an action. Tests check
+  /// coverage across many seeds instead.
   let milestones: [RequiredEvent] = []
   private let script: UserScript
 
@@ -26,7 +26,8 @@ struct ScriptedScenario: ClusterScenario {
 
   var actions: [UserAction] {
     var actions = script.actions.map(Self.makeUserAction)
-    // Adding a finalizer may take effect after the last release if its response was lost.
+    // Keep removing finalizers after the last action, because a write that adds one may be applied
+    // late if its response was lost.
     actions[actions.count - 1].recurringAction = Self.removeFinalizerStep
     return actions
   }

@@ -83,8 +83,8 @@ final class SimulatedNode {
   func killAgent(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.killAgent()
-    // A tick queued during a pause also drives the containers. If it were dropped, no further tick
-    // would be scheduled.
+    // A tick that was queued during a pause also advances the containers. Schedule it again,
+    // because otherwise no further tick would be scheduled.
     let wasDue = inbox.contains {
       if case .tick = $0 { true } else { false }
     }

@@ -27,7 +27,8 @@ struct TxnTracker {
   }
 
   private(set) var entries: [Entry] = []
-  /// Never iterated.
+  /// The indices of the entries, by a hash of their writes. The dictionary is never iterated, so
+  /// its order does not affect a run.
   private var bySignature: [UInt64: [Int]] = [:]
 
   mutating func add(_ txn: TxnRequest, by writer: Writer, leases: [Int64]) -> Int {
@@ -63,7 +64,8 @@ struct TxnTracker {
       certain.isEmpty
       ? candidates.filter { entries[$0].outcome == .unknown && entries[$0].couldComparesSucceed(before) }
       : certain
-    // A Txn that must have created this revision cannot have created another.
+    // If only one Txn can have created this revision, record that, so that it is excluded for other
+    // revisions.
     if possible.count == 1 { entries[possible[0]].outcome = .committed(revision: revision) }
     return possible.map { entries[$0] }
   }
@@ -91,7 +93,7 @@ struct TxnTracker {
 }
 
 extension TxnTracker.Entry {
-  /// Whether the Txn's compares on these keys can have succeeded.
+  /// Returns whether the Txn's compares are consistent with the given mod revisions of keys.
   fileprivate func couldComparesSucceed(_ revisions: [Bytes: Int64]) -> Bool {
     txn.compare.allSatisfy { compare in
       guard compare.rangeEnd.isEmpty, case .modRevision(let expected)? = compare.targetUnion,

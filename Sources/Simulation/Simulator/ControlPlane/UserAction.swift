@@ -90,7 +90,8 @@ extension UserAction {
     }
   }
 
-  /// Waits for a condition. It must be lasting, because the user checks only about once per second.
+  /// Waits for a condition. The condition must stay true once it is met, because the user checks it
+  /// only about once per second.
   static func wait(until name: String, _ holds: @escaping (ClusterView) -> Bool) -> UserAction {
     UserAction("wait until \(name)") { holds($0.view) ? .done : .wait }
   }

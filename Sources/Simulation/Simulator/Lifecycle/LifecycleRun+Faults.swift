@@ -40,7 +40,7 @@ extension LifecycleRun {
     return cluster.violation ?? LifecycleChecker(run: self).violation
   }
 
-  /// Returns the repairs that command errors and `keelson status` advise.
+  /// Returns the repair tasks that error messages and `keelson status` recommend.
   private func advisedRepairTasks() -> [LifecycleTask] {
     let controls = expectedHosts(with: .controlPlane)
     func caBundle(_ host: Int) -> ModelCABundle? { cluster.hosts[host].files.caBundle }

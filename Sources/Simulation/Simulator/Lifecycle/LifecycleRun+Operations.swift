@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// An operation on a healthy cluster. Each one gives the operator tasks.
+/// An operation on a healthy cluster. Starting one adds tasks for the simulated operator.
 enum LifecycleOperation: CaseIterable {
   case join, leave, loseHost, replaceHost, loseMemberData, rotate, upgrade, wait, backUp
   case restoreOnNewHost, restoreInPlace, trialRestore
@@ -86,6 +86,7 @@ extension LifecycleRun {
 
   // MARK: - Restores
 
+  /// Returns the backup, unless the signing CA has changed since then or is overdue for rotation.
   /// The manual says that hosts must join again if the CAs were rotated after the backup.
   private func usableBackup(_ control: Int) -> ModelBackup? {
     guard let signer = cluster.hosts[control].files.caBundle?.signer,
@@ -95,7 +96,8 @@ extension LifecycleRun {
     return cluster.backup
   }
 
-  /// The backup is restored behind a firewall while the cluster runs. Then the firewall opens.
+  /// Restores the backup on a new host behind a firewall while the original cluster keeps running,
+  /// and then opens the firewall.
   private mutating func startTrialRestore() {
     let host = addHost()
     (trialHost, cluster.hosts[host].isFirewalled, cluster.hosts[host].isTrial) = (host, true, true)

@@ -1,8 +1,8 @@
 import Base
 import ClusterCore
 
-/// Interleaves the operator's commands, the host agents and a user's writes. It is a value, so a
-/// copy can continue with a crash.
+/// One simulation run, which interleaves the operator's commands, the host agents and a user's
+/// writes. It is a value type, so a run can be copied and the copy continued with a crash.
 struct LifecycleRun {
   var cluster = ModelCluster()
   var random: PRNG
@@ -11,7 +11,7 @@ struct LifecycleRun {
   var expected: [Int] = []
   /// The last value whose write was acknowledged.
   var acknowledged = 0
-  /// The stores before this index were abandoned for a restore.
+  /// The index of the first store that is still in use. Earlier stores were replaced by a restore.
   var firstCurrentStore = 0
   /// The host of the last trial restore, whose cluster the operator does not keep.
   var trialHost: Int?
@@ -23,7 +23,7 @@ struct LifecycleRun {
 
   /// A sequence of effects on one host.
   enum Actor: Hashable {
-    /// The operator's first task.
+    /// The command for the operator's current task, on this host.
     case command(Int)
     /// The start of a host after a power failure.
     case boot(Int)
@@ -73,7 +73,7 @@ struct LifecycleRun {
       guard cluster.changes != changes else { continue }
       log?("\(cluster.hosts[actor.host].name) \(actor): \(effect.step)")
       trace.add(UInt64(cluster.changes << 8 | actor.host))
-      // An empty queue stays, because a command can crash after its last effect.
+      // Keep the queue even if it is empty, because a command can crash after its last effect.
       queues[actor] = queue
       if let host = cluster.restartedAgent.take() { stopAgent(on: host) }
       for case .agent(let host, _) in queues.keys where !cluster.hosts[host].runsAgent {
@@ -97,7 +97,8 @@ struct LifecycleRun {
     }
   }
 
-  /// The operator follows the advice of an error.
+  /// Handles a failed effect. If the error message recommends another command, the operator runs
+  /// that command next.
   private mutating func handleFailure(_ actor: Actor, at effect: ModelEffect, with error: any Error) {
     guard case .command(let host) = actor else { return }
     log?("\(cluster.hosts[host].name) failed at \(effect.step): \(error)")
@@ -124,7 +125,8 @@ struct LifecycleRun {
     return false
   }
 
-  /// Runs each of the given tasks once, or twice if its error gives advice.
+  /// Runs each of the given tasks. A task that fails is retried once, with the command that its
+  /// error recommends, if any.
   mutating func attemptRepairs(_ repairs: [LifecycleTask]) {
     let waiting = tasks
     for repair in repairs {

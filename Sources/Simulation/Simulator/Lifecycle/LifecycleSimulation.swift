@@ -47,7 +47,8 @@ public enum LifecycleSimulation {
     return report
   }
 
-  /// Returns the name of the operation. The first ones create a cluster and a backup.
+  /// Starts the operation with this index and returns its name. The first operations create a
+  /// cluster, join hosts and take a backup.
   private static func startOperation(_ index: Int, in run: inout LifecycleRun) -> String {
     guard index > 0 else {
       run.startCluster()

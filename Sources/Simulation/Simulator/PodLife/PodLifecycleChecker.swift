@@ -97,7 +97,8 @@ struct PodLifecycleChecker {
     {
       return "the shutdown counts as reported before the pod's end is"
     }
-    // A new image stops a container too, and does not wait for Services.
+    // Skip the check after an image change, which also stops a container without waiting for the
+    // pod to leave its Services.
     guard let desiredState = node.desiredState(uid),
       desiredState.failure?.disruption?.drains == true,
       editCounts[.changeImage] == nil, Self.isConditionTrue("Ready", status)

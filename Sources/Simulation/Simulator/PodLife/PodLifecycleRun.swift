@@ -8,7 +8,7 @@ struct PodLifecycleRun {
   /// A crash that occurs immediately after the effect with this number.
   enum Crash: Equatable {
     case agent(Int)
-    /// A power loss, counted in the agent's effects.
+    /// A power loss after the agent's effect with this number.
     case power(Int)
     case supervisor(Int)
   }
@@ -16,8 +16,8 @@ struct PodLifecycleRun {
   private let script: PodScript
   private let crash: Crash?
   private let disruption: NodeDisruption?
-  /// Whether the control plane confirms that the pod has left its Services. Otherwise it does not
-  /// respond.
+  /// Whether the control plane confirms that the pod was removed from its Services. If false, it
+  /// never responds.
   private let confirmsDrain: Bool
   private var isDisrupted = false
   private let downtime: Duration
@@ -31,7 +31,7 @@ struct PodLifecycleRun {
   private var startAt: Instant? = Instant(nanoseconds: 0)
   private var violation: String?
 
-  /// Longer than any backoff that a script can reach.
+  /// The time limit for each wait. It is longer than any backoff that a script can cause.
   private static let timeout = Duration.seconds(3_600)
 
   var agentEffects: Int { node.effectCount }

@@ -9,7 +9,8 @@ public struct AuthAuditEntry: Hashable, Sendable {
   public let action: String
   public private(set) var user: String?
   public private(set) var role: String?
-  /// The user or certificate that made the change, if the client had one.
+  /// The user name or certificate common name of the client that made the change, or nil if it had
+  /// neither.
   public let caller: String?
 
   /// Returns nil for a command that changes neither users nor roles.

@@ -16,11 +16,13 @@ struct AuthStore {
 
   /// The name of the user that `enable` requires, and of the role that may do everything.
   static let root: Bytes = "root"
-  /// A user's name is stored with every revision that the user writes.
+  /// The maximum length of a name. It is limited because a user's name is stored with every
+  /// revision that the user writes.
   static let nameBytesMax = 1_024
 
   var isEnabled = false
-  /// Counts changes as etcd does: it starts at 1, and enabling does not count.
+  /// The auth revision. As in etcd, it starts at 1 and is incremented by each change, except for
+  /// enabling authentication.
   var revision: UInt64 = 1
   /// The revision at which authentication was last disabled. Older tokens are invalid.
   var disabledRevision: UInt64 = 0
@@ -30,7 +32,8 @@ struct AuthStore {
   /// The permissions of each role, sorted by key.
   var roles: [Bytes: [AuthPermission]] = [:]
 
-  /// Whether anything was ever changed, which proves that every member supports users.
+  /// Whether the auth state was ever changed. If so, every member is known to support
+  /// authentication.
   var isUsed: Bool { revision > 1 || isEnabled }
 
   /// Returns the user of a token that was issued at `revision`, if the token is still valid.
@@ -164,7 +167,7 @@ public enum AuthError: Error, Hashable, Sendable {
   case invalidManagement, nameTooLong, invalidPasswordHash
   case notEnabled, wrongPassword, userHasNoPassword, invalidToken
 
-  /// etcd's code and text, where etcd has the error.
+  /// The gRPC status. It has etcd's code and message if etcd defines the same error.
   public var status: EtcdStatus {
     switch self {
     case .rootUserMissing: .rootUserMissing

@@ -2,7 +2,8 @@ public import Base
 
 /// The sender of a request: its verified client certificate, and the user that it claims to be.
 public struct ClientIdentity: Hashable, Sendable {
-  /// Which of etcd's users a client is. It has no effect while authentication is disabled.
+  /// How the client identifies itself as an etcd user. It is ignored while authentication is
+  /// disabled.
   public enum User: Hashable, Sendable {
     /// The client sent no token, and the certificate's CN names the user.
     case certificate
@@ -14,7 +15,7 @@ public struct ClientIdentity: Hashable, Sendable {
 
   /// The certificate's CN; empty without a certificate.
   public var commonName: Bytes
-  /// The certificate's Os, in order: its certificate roles.
+  /// The certificate's organizations (O), in order. They name the client's certificate roles.
   public var organizations: [Bytes]
   public var user: User?
 
@@ -28,7 +29,7 @@ public struct ClientIdentity: Hashable, Sendable {
   public static let store = ClientIdentity(
     commonName: Bytes(), organizations: [CertificateRoles.administrator])
 
-  /// The certificate alone; nil if the client sent only a token.
+  /// This identity without its user, or nil if the client sent only a token.
   public var certificate: ClientIdentity? {
     guard user != nil else { return self }
     if commonName.isEmpty, organizations.isEmpty { return nil }

@@ -12,8 +12,9 @@ extension KeySpace {
     return permissions
   }
 
-  /// A certificate role needs no user, so enabling authentication does not affect Keelson's
-  /// components. The role also limits what a token can grant to the certificate's holder.
+  /// Computes a client's permissions. A client with a certificate role needs no etcd user, so
+  /// enabling authentication does not affect Keelson's components. If such a client also sends a
+  /// token, it gets only the permissions that both allow.
   private func computePermissions(_ identity: ClientIdentity) throws(KVError) -> Permissions {
     let certificatePermissions = identity.certificate.flatMap { certificate in
       certificateRoles.map { Permissions(certificate, under: $0) }
@@ -78,7 +79,8 @@ extension KeySpace {
     throw .permissionDenied
   }
 
-  /// The grant keys that exist now and let the client read `key`.
+  /// Returns the existing keys that grant the client read access to `key`; see `grants` in
+  /// `CertificateRoles`.
   func existingGrantKeys(_ key: Bytes, _ permissions: Permissions) -> [Bytes] {
     permissions.grantKeys(for: key).filter { grant in
       tree.find(grant).map { $0 & KeyTree.uncounted == 0 } ?? false
@@ -138,7 +140,8 @@ extension KeySpace {
     of lease: Lease, _ access: KeyAccessMode, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.isAdministrator { return }
-    // A fast path, because all Events share a lease and every put with it is checked here.
+    // Check the range that spans all keys of the lease first. All Kubernetes Events share a lease,
+    // so checking each key on every put would be slow.
     if let bounds = lease.keyBounds, !bounds.upperBound.isEmpty,
       permissions.covers(
         KeyRange(key: bounds.lowerBound, rangeEnd: bounds.upperBound.successor), access)

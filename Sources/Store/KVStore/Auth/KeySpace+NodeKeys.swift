@@ -1,7 +1,8 @@
 public import Base
 
 extension KeySpace {
-  /// Returns whether the role `node` lets exactly one node write the key, through `{cn}`.
+  /// Returns whether the `node` role allows writing the key through a `{cn}` pattern, so that only
+  /// one node can write it.
   public func isOwnedByNode(_ key: Bytes) -> Bool {
     let role = certificateRoles?.roles.first { $0.name == CertificateRoles.node }
     return (role?.permissions ?? []).contains { permission in
@@ -16,7 +17,8 @@ extension KeySpace {
 }
 
 extension CertificateRoles.KeyPattern {
-  /// Expands `{cn}` to the component that the key has at its position. Nil if there is none.
+  /// Returns the pattern with `{cn}` replaced by the corresponding path component of `key`, or nil
+  /// if there is no such component.
   fileprivate func expandedKey(for key: Bytes) -> Bytes? {
     guard after != nil, key.hasPrefix(before) else { return nil }
     let end = key.firstOffset(from: before.count) { $0 == UInt8(ascii: "/") } ?? key.count

@@ -23,7 +23,8 @@ public struct SpaceUsage: Hashable, Sendable {
 }
 
 extension KeySpace {
-  /// Returns whether one of these certificate roles is defined and restricts the client.
+  /// Returns whether the client has one of these certificate roles, that role is defined, and the
+  /// client is not an administrator.
   public func hasRole(_ identity: ClientIdentity, among names: [Bytes]) -> Bool {
     guard let certificateRoles, identity.organizations.contains(where: names.contains),
       !identity.organizations.contains(CertificateRoles.administrator)
@@ -35,8 +36,8 @@ extension KeySpace {
 
   public func hasLease(_ id: Int64) -> Bool { lessor.contains(id) }
 
-  /// Measures the keys that the role `node` lets only this node write. Stops once the result
-  /// exceeds `limit`, which therefore bounds the work.
+  /// Measures the space used by the keys that only this node may write under the `node` role. Stops
+  /// once the result exceeds `limit`, which bounds the work.
   public func usage(ofNode name: Bytes, withHistory: Bool, limit: SpaceUsage) -> SpaceUsage {
     var usage = SpaceUsage()
     var values: [UInt64] = []

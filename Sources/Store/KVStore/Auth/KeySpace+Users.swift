@@ -13,7 +13,8 @@ public enum AuthQuery: Hashable, Sendable {
 
 extension KeySpace {
   public var isAuthEnabled: Bool { auth.isEnabled }
-  /// Whether users or roles were ever changed, which proves that every member supports them.
+  /// Whether the auth state was ever changed. If so, every member is known to support
+  /// authentication.
   public var isAuthUsed: Bool { auth.isUsed }
   public var authRevision: UInt64 { auth.revision }
   /// The key that signs simple tokens; empty if the store has none yet.

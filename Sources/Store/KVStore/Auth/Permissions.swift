@@ -88,7 +88,8 @@ struct Permissions {
 }
 
 extension CertificateRoles.Permission.Scope {
-  /// Returns the keys that the scope names for a CN; nil for none, and for grants.
+  /// Returns the key range of the scope for a CN. Returns nil if the scope does not apply to this
+  /// CN, or is a `grants` scope.
   func range(for commonName: Bytes) -> RangeUnion.Element? {
     switch self {
     case .key(let pattern): pattern.keyForCommonName(commonName).map { ($0, $0.successor) }

@@ -21,16 +21,19 @@ enum BackupSchema {
   static let users: Bytes = "authUsers"
   static let userRoles: Bytes = "authRoles"
 
-  /// Keys of `auth`. The first holds one byte, the second eight.
+  /// The keys in the `auth` bucket. The value of `authEnabled` has one byte, and that of
+  /// `authRevision` has eight.
   static let authEnabled: Bytes = "authEnabled"
   static let authRevision: Bytes = "authRevision"
 
-  /// Keys of `meta`. etcd sets the first when a compaction finishes, and the second when it starts.
+  /// The compaction keys in the `meta` bucket. etcd sets `scheduledCompactRev` when a compaction
+  /// starts, and `finishedCompactRev` when it finishes.
   static let compactions: [Bytes] = ["finishedCompactRev", "scheduledCompactRev"]
 
-  /// Keys of `keelson`. The first holds the roles' revision (varint) and their document, and the
-  /// second the cluster time in milliseconds (varint). Keys with the prefix hold a sequence of
-  /// records: revision, wall milliseconds (varints) and length-prefixed user name.
+  /// The keys in the `keelson` bucket. `roles` holds the revision of the certificate roles (varint)
+  /// and their document. `time` holds the cluster time in milliseconds (varint). Keys that start
+  /// with `writersPrefix` hold a sequence of records: revision, wall-clock milliseconds (both
+  /// varints) and length-prefixed user name.
   static let roles: Bytes = "roles"
   static let time: Bytes = "time"
   static let writersPrefix: Bytes = "writers"
@@ -93,7 +96,8 @@ enum BackupSchema {
     return lease
   }
 
-  /// Returns the bucket `auth`. It omits the token secret, so a backup cannot be used to sign in.
+  /// Returns the entries of the `auth` bucket. They omit the token secret, so a backup cannot be
+  /// used to forge tokens.
   static func authEntries(_ store: AuthStore) -> [BoltEntry] {
     guard store.isUsed else { return [] }
     var revision = ByteBuffer()
@@ -104,8 +108,9 @@ enum BackupSchema {
     ]
   }
 
-  /// Returns the bucket `meta`. A restore by etcd replaces the position in the log, but etcd 3.6
-  /// requires a term and a configuration.
+  /// Returns the entries of the `meta` bucket. The Raft index, term and configuration are
+  /// placeholders: etcd replaces the log position on restore, but etcd 3.6 requires a term and a
+  /// configuration.
   static func metaEntries(compacted: Int64) -> [BoltEntry] {
     let one = Bytes([0, 0, 0, 0, 0, 0, 0, 1])
     let compactionEntries = compactions.map { BoltEntry(key: $0, value: revisionKey(main: compacted)) }

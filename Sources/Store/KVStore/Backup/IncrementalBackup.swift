@@ -55,8 +55,8 @@ public struct IncrementalBackup {
     let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
     let userRoles = space.auth.roleRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
     let users = space.auth.userRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
-    // etcd derives the revision from the last key. Its own restore records a revision bump with an
-    // empty value.
+    // etcd derives the store's revision from the last key. To record a later revision, add a key
+    // with an empty value, as etcd's restore does for a revision bump.
     let newest = segments.last { $0.count > 0 }.map { $0.record($0.count - 1).main } ?? 1
     let bump = BoltEntry(key: BackupSchema.revisionKey(main: space.revision), value: Bytes())
     parts = [

@@ -170,7 +170,8 @@ extension KeySpace {
     if let missing = attachKeysToLeases() { throw .leaseMissing(missing.knownFields.lease) }
   }
 
-  /// Replaces the certificate roles of a state that no member serves yet.
+  /// Replaces the certificate roles directly. Use it only before a member starts serving this
+  /// state.
   public mutating func setCertificateRoles(_ roles: CertificateRoles?) {
     certificateRoles = roles
     certificateRolesRevision = roles == nil ? 0 : certificateRolesRevision + 1

@@ -44,14 +44,15 @@ extension KeySpace {
     guard request.changesBefore == changeCount - Int64(request.events.count),
       let last = request.events.last?.kv, let record = log.record(log.nextOrdinal - 1)
     else { return false }
-    // Members differ in whether they still have a compacted record.
+    // Ignore a compacted record, because some members may still have it and others not.
     return record.main >= compacted && record.main == last.modRevision && record.key == last.key
   }
 
   /// Rejects changes that would not validly extend the current history.
   private func validateImport(_ request: ImportRequest) throws(KVError) {
     guard request.changesBefore == changeCount else { throw .importOutOfOrder }
-    // A revision may be continued, since a large one does not fit into one request.
+    // The first event may have the current revision, because a large revision can span several
+    // requests.
     var minimumRevision = max(revision, 2)
     for event in request.events {
       guard let pair = event.kv, !pair.key.isEmpty else { throw .keyNotProvided }
@@ -81,8 +82,8 @@ extension KeySpace {
     lessor.attach(pair.key, to: pair.lease)
   }
 
-  /// Expires the held leases that the final requests did not list, since they ended in the other
-  /// store.
+  /// Expires the imported leases whose TTLs the final requests did not set. Those leases have ended
+  /// in the source store.
   private mutating func expireUnlistedImportedLeases() {
     for lease in lessor.records where lease.expiry == Self.never {
       lessor.grantOrReplace(lease.id, seconds: 0, expiry: clusterMilliseconds)

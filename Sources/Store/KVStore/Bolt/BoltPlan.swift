@@ -1,7 +1,8 @@
 public import Base
 
-/// The planned leaves of a bbolt file. The first page refers to the last, so streaming a file takes
-/// two passes: one for this plan, and one for `BoltWriter`.
+/// The layout of the leaf pages of a bbolt file. The file's first page refers to its last, so
+/// streaming a file takes two passes: one to build this plan, and one to write the pages with
+/// `BoltWriter`.
 public struct BoltLayoutPlan: Sendable {
   struct Leaf {
     let firstKey: Bytes
@@ -12,7 +13,8 @@ public struct BoltLayoutPlan: Sendable {
   private(set) var buckets: [(name: Bytes, leafCount: Int)] = []
   private(set) var leaves: [Leaf] = []
 
-  /// Multi-page leaves waste less space at their ends and need fewer branches.
+  /// The target size of a leaf. Leaves of several pages waste less space at their ends and need
+  /// fewer branch pages.
   private static let leafBytesMax = 8 * BoltPage.bytes
 
   public init() {}

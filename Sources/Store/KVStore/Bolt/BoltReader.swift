@@ -73,7 +73,8 @@ public struct BoltCursor {
   private let pages: BoltPageReader
   /// The path from the root to the current leaf, with the next element of each node.
   private var path: [(node: BoltNode, next: Int)]
-  /// Detects cycles: a tree visits each page once, so it cannot visit more pages than the file has.
+  /// The number of pages that may still be visited, for detecting cycles. A valid tree cannot have
+  /// more pages than the file.
   private var pagesLeft: UInt64
 
   private static let depthMax = 64
@@ -117,7 +118,7 @@ private struct BoltPageReader {
   }
 }
 
-/// A leaf or a branch whose elements lie within its bytes.
+/// A leaf or branch page of a bbolt file. Its elements are checked to lie within the page's bytes.
 private struct BoltNode {
   let page: UInt64
   let isLeaf: Bool

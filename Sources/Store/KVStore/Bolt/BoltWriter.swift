@@ -9,7 +9,7 @@ public struct BoltWriter: Sendable {
   private var leavesWritten = 0
   private var pendingEntries: [BoltEntry] = []
   private var nextLeafPage = Self.firstLeafPage
-  /// The pages after the leaves, and the total number of pages.
+  /// The encoded pages that follow the leaves: the branch pages and the root bucket.
   private var tail = ByteBuffer()
   private var pageCount = Self.firstLeafPage
   private var rootPage: UInt64 = 0
@@ -18,7 +18,7 @@ public struct BoltWriter: Sendable {
 
   private static let freeListPage: UInt64 = 2
   private static let firstLeafPage: UInt64 = 3
-  /// The number of etcd keys that fit into one branch page.
+  /// The maximum number of children of a branch page, which is how many etcd keys fit into one.
   private static let childrenMax = 112
 
   public init(_ plan: BoltLayoutPlan) {
@@ -73,7 +73,8 @@ public struct BoltWriter: Sendable {
     buffer.write(tail.take())
   }
 
-  /// Adds the branches over a bucket's leaves, and returns the bucket's value.
+  /// Builds the branch pages above a bucket's leaves, and returns the bucket's value for the root
+  /// bucket.
   private mutating func addBucketBranches(over leaves: [Child]) -> Bytes {
     var level = leaves
     while level.count > 1 {

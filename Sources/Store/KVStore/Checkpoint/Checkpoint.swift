@@ -209,7 +209,7 @@ struct KeySpaceManifest {
     }
   }
 
-  /// Reads a non-negative Int64 with headroom before overflow.
+  /// Reads a revision, which must be less than 2^62 so that later arithmetic cannot overflow.
   private static func readRevision(_ reader: inout KVFormatReader) throws(KVFormatError) -> Int64 {
     let number = try reader.readVarint()
     guard number < 1 << 62 else { throw .outOfRange(number, offset: reader.offset) }

@@ -42,8 +42,9 @@ public struct KeySpaceRestorer: ~Copyable {
     }
   }
 
-  /// Shares damage reports with the key space that is replaced, whose segments open reads still
-  /// refer to. A mapped segment keeps the flag that it was added with, so call this first.
+  /// Makes the new key space use the `DamageFlag` of the one that it replaces, because reads in
+  /// progress still refer to the old segments. Call this before adding any segment, because a
+  /// mapped segment keeps the flag that it was added with.
   public mutating func shareDamageReports(with replaced: borrowing KeySpace) {
     precondition(added == 0, "no segment has been added")
     space.log.damage = replaced.log.damage
@@ -102,7 +103,7 @@ public struct KeySpaceRestorer: ~Copyable {
     if hasLeasedRecords, let record = space.attachKeysToLeases() {
       throw .inconsistentRecord(offset: record.offset)
     }
-    // A compaction may have been interrupted, so it runs again and removes the records it left.
+    // A compaction may have been interrupted, so run it again to remove any remaining records.
     if manifest.compacted > 0 { space.startCompaction() }
     space.hub.position = manifest.revision
     space.hub.nextOrdinal = manifest.nextOrdinal
@@ -155,7 +156,8 @@ public struct KeySpaceRestorer: ~Copyable {
       && fields.version > 0 && fields.version <= record.main
   }
 
-  /// Indexes the records in order. Each becomes its key's newest and supersedes the previous one.
+  /// Adds a segment's records to the key index, in order. Each record supersedes the previous
+  /// record of its key.
   private mutating func indexRecords(_ segment: LogSegment) throws(KVFormatError) {
     for slot in 0..<segment.count {
       let record = segment.record(slot)

@@ -6,10 +6,11 @@ struct Lease {
   let grantedSeconds: Int64
   /// The last cluster time at which the lease is valid. It expires with the first later batch.
   var expiry: UInt64
-  /// The expiry of its entry in the queue. Renewals change only `expiry`.
+  /// The expiry under which the lease is stored in the `Lessor`'s expiry queue. A renewal changes
+  /// only `expiry`.
   var queuedExpiry: UInt64
   var keys: Set<Bytes> = []
-  /// A range that contains every key. It does not shrink when a key is detached.
+  /// A key range that contains all attached keys. It does not shrink when a key is detached.
   var keyBounds: ClosedRange<Bytes>?
 
   /// The keys in sorted order, since the set's order is not deterministic.
@@ -31,7 +32,8 @@ struct Lessor {
   }
 
   var count: Int { leases.count }
-  /// A lower bound for the earliest expiry. It ignores renewals since queueing.
+  /// A lower bound for the earliest expiry. It does not reflect renewals made after a lease was
+  /// added to the expiry queue.
   var nextExpiry: UInt64? { queue.first?.expiry }
 
   subscript(id: Int64) -> Lease? { leases[id] }
@@ -69,7 +71,8 @@ struct Lessor {
 
   mutating func remove(_ id: Int64) {
     leases[id] = nil
-    // A revoked lease stays queued until its expiry, which may be centuries away.
+    // A revoked lease's entry stays in the queue until its expiry, which may be centuries away, so
+    // rebuild the queue when most entries are stale.
     guard queue.count > 2 * leases.count + 1024 else { return }
     queue = Heap()
     for lease in sorted { queue.insert(ExpiryQueueEntry(expiry: lease.queuedExpiry, id: lease.id)) }

@@ -22,7 +22,7 @@ struct CompactionProgress {
     var slot = 0
     var retained: [Int] = []
     var retainedBytes = 0
-    /// The dropped deletions that are their keys' last records.
+    /// The deletion records that the compaction drops and that are the last record of their key.
     var deleted: [LogRecord] = []
   }
 
@@ -178,10 +178,10 @@ extension KeySpace {
     while budget > 0, cleanup.done < cleanup.records.count {
       let record = cleanup.records[cleanup.done].verified
       cleanup.done += 1
-      // Finding and removing costs about as much as copying this many bytes.
+      // Finding and removing a key in the index costs about as much as copying this many bytes.
       budget -= 1024
       let key = record.key
-      // A key that was put again since then remains.
+      // Keep a key that was written again after this deletion.
       if tree.find(key) == record.ordinal | KeyTree.uncounted { _ = tree.remove(key) }
     }
     progress.cleanup = cleanup.done < cleanup.records.count ? cleanup : nil

@@ -30,7 +30,7 @@ extension KeySpace {
         // Encoders write the key first, as field 1.
         if try reader.readUInt8() == 0x0A { keys.append(try reader.readPrefixed()) }
       } catch {
-        // The command is rejected when it is applied.
+        // Skip a malformed command. It is rejected later, when it is applied.
       }
     }
     prefetch(keys, isForWrites: true)

@@ -110,7 +110,8 @@ extension KeySpace {
         let key = record.key
         guard range.contains(key) else { continue }
         let previous = log.record(record.previous)
-        // Only a key's first change after the revision reveals its earlier state.
+        // Use only a key's first change after `revision`, because its previous record is the key's
+        // state at `revision`.
         if let previous, previous.main > revision { continue }
         if let previous, !previous.isTombstone { change += 1 }
         if let value = tree.find(key), value & KeyTree.uncounted == 0 { change -= 1 }

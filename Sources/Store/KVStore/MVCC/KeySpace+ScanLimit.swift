@@ -39,7 +39,8 @@ extension RequestOp {
   fileprivate func collectScannedRanges(into scans: inout [Scan]) {
     switch request {
     case .range(let read) where !read.rangeEnd.isEmpty:
-      // The count at an earlier revision may visit the whole range, whatever the limit.
+      // Counting the keys at an earlier revision may visit the whole range, regardless of the
+      // request's limit.
       let limit = read.revision > 0 ? .max : read.countOnly ? 0 : read.readLimit
       scans.append((KeyRange(key: read.key, rangeEnd: read.rangeEnd), limit))
     case .deleteRange(let delete) where !delete.rangeEnd.isEmpty:

@@ -30,7 +30,7 @@ extension KeySpace {
       case .range(let request):
         try RequestValidator.validate(request)
         _ = try resolveReadRevision(request, current: revision)
-        // etcd compares a negative revision with the compacted revision only within a Txn.
+        // etcd rejects a negative revision as compacted only within a Txn.
         if request.revision != 0, request.revision < compacted { throw .compacted }
       case .put(let request):
         try RequestValidator.validate(request)

@@ -13,10 +13,11 @@ extension KeySpace {
     WriteContext(main: revision + 1, user: writerName(command.identity))
   }
 
-  /// Starts a transaction's write, recording its client name. Only an API server can also name a
-  /// user, unless the store has no access control.
+  /// Starts the writes of a transaction and records the request's client name. The request's API
+  /// user is recorded only if the caller is an API server or the store has no access control.
   ///
-  /// Earlier releases ignore both names. Hashes leave them out, so such members still agree.
+  /// Earlier releases ignore both names. Hashes exclude them, so members of different releases
+  /// still compute the same hash.
   func startWrite(_ command: KVCommand, _ request: TxnRequest) -> WriteContext {
     if request.client.isEmpty, request.apiUser.isEmpty { return startWrite(command) }
     var origin = WriteOrigin(storeUser: writerName(command.identity), client: request.client)

@@ -5,7 +5,8 @@ final class SegmentDamageReport {
   fileprivate(set) var segment: SegmentID?
 }
 
-/// The file that a mapped segment is read from. Its content can change at any time.
+/// The origin of a memory-mapped segment, used to report checksum mismatches. The file's content
+/// can change at any time.
 final class MappedSegmentSource {
   private let id: SegmentID
   private let damage: SegmentDamageReport
@@ -40,7 +41,8 @@ extension LogRecord {
     Checksums(metadata: metadataChecksum ?? 0, body: bodyChecksum ?? 0)
   }
 
-  /// This record if its metadata is intact, or else a well-formed placeholder.
+  /// This record if its metadata checksum matches. Otherwise, damage is reported and the result is
+  /// a well-formed placeholder.
   var verified: LogRecord {
     guard let source, metadataChecksum != checksums.metadata else { return self }
     source.reportDamage()

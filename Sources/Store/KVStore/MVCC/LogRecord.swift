@@ -117,8 +117,9 @@ struct LogRecord {
     return nil
   }
 
-  /// Whether a compaction up to `compacted` retains this record: it is its key's newest at that
-  /// revision and not a deletion, or it is not older than that revision.
+  /// Whether a compaction to revision `compacted` retains this record. It does if the record is at
+  /// or after that revision, or if it is a put that was still the key's current value at that
+  /// revision.
   func isRetained(superseded: Int64, at compacted: Int64) -> Bool {
     main >= compacted || (!isTombstone && (superseded == 0 || superseded > compacted))
   }

@@ -164,7 +164,8 @@ struct LogSegment {
     }
     var remaining = slots[...]
     for slot in 0..<count {
-      // A damaged record is returned as a placeholder in other memory.
+      // If a record is damaged, `record` returns a placeholder that is not in this segment's
+      // memory.
       guard record(slot).memory === memory else { return self }
       if remaining.first == slot {
         remaining.removeFirst()
@@ -199,7 +200,7 @@ struct LogSegment {
     let (start, record) = (memory.count, other.record(slot))
     guard record.memory === other.memory else { return }
     memory.append(record.range, of: other.memory)
-    // The copy is verified, because it gets a new checksum.
+    // Verify the copy, because the new segment's checksum would otherwise hide any damage.
     let copy = LogRecord(
       memory: memory, offset: start, source: record.source, checksums: record.checksums)
     guard copy.verified.memory === memory else { return }

@@ -70,7 +70,8 @@ struct RangeSorter {
 }
 
 extension RangeRequest {
-  /// A target other than the key sorts even without an order (etcd: NONE is then ASCEND).
+  /// Whether the response must be sorted. A sort target other than the key requires sorting even
+  /// without a sort order, because etcd treats NONE as ASCEND in that case.
   var isSorted: Bool { sortOrder == .descend || sortTarget != .key }
 
   var isFiltered: Bool {
@@ -79,8 +80,9 @@ extension RangeRequest {
 
   var responseLimit: Int { limit > 0 ? Int(clamping: limit) : .max }
 
-  /// The maximum number of keys to read. Reading one more than the limit detects whether there are
-  /// more. As in etcd, a sort target without an order sorts only those keys.
+  /// The maximum number of keys to read. One key beyond the limit is read to determine the
+  /// response's `more` field. As in etcd, a request with a sort target but no sort order sorts only
+  /// the keys that were read.
   var readLimit: Int {
     let needsAll = isFiltered || (isSorted && sortOrder != .none)
     return needsAll || responseLimit == .max ? .max : responseLimit + 1

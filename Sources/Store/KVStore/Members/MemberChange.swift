@@ -94,8 +94,9 @@ public enum MemberChangeError: UInt64, Error, Sendable {
 }
 
 extension KeySpace {
-  /// Applies the member list of the leader's decision, if it directly follows the current one. The
-  /// response is empty: the originating member responds once Raft's configuration matches.
+  /// Applies the member list that the leader computed, if its version directly follows the current
+  /// one. No response is written here: the member that received the request responds once Raft's
+  /// configuration matches the list.
   mutating func applyMemberChange(_ command: KVCommand) throws(KVError) {
     try authorize(.administrator, command.identity)
     let change: MemberChange

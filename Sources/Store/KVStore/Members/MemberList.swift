@@ -13,8 +13,8 @@ public struct MemberList: Hashable, Sendable {
   /// The members, sorted by ID and without client URLs. A name is empty until its member has
   /// published it.
   public var members: [Member]
-  /// The removed members, whose IDs are never reused. Their URLs are retained because they take
-  /// part in their own removal.
+  /// The removed members, whose IDs are never reused. Their URLs are retained because a member may
+  /// be needed to commit its own removal.
   public var removed: [Member]
 
   public init(version: UInt64 = 0, members: [Member] = [], removed: [Member] = []) {
@@ -43,7 +43,7 @@ public struct MemberList: Hashable, Sendable {
     var reader = ProtobufReader(bytes)
     while let field = try reader.nextField() {
       switch field.number {
-      // The limit leaves headroom before overflow.
+      // Limit the version, so that incrementing it cannot overflow.
       case 1: version = min(try reader.readUInt64(field), 1 << 62)
       case 2: members.append(try Member(decoding: reader.readBytes(field)))
       case 3: removed.append(try Member(decoding: reader.readBytes(field)))

@@ -2,9 +2,9 @@ import Base
 
 /// Unsynced watchers catch up by reading the log in batches, round-robin by stream.
 ///
-/// Thousands of nodes can fall behind together, each watching only a few records. Separate scans
-/// would be slower than the log is written. So a batch that finds few events is shared with other
-/// watchers whose next revision is in its range and that also have few events there.
+/// Thousands of nodes can fall behind together, each watching only a few records. A separate scan
+/// for each watcher could not keep up with new writes. So if a batch finds few events, its revision
+/// range is scanned once for all other watchers that need it and also have few events in it.
 extension KeySpace {
   /// The maximum size of the events in one catch-up response.
   private static var catchUpBytesMax: Int { 256 << 10 }
@@ -77,7 +77,8 @@ extension KeySpace {
     return hub.position
   }
 
-  /// Advances the other unsynced watchers in a revision range to its end, within the budget.
+  /// Scans `revisions` once for all unsynced watchers whose next revision is in that range, and
+  /// advances them to its end as far as the budget allows.
   private mutating func advanceOtherUnsyncedWatchers(
     through revisions: ClosedRange<Int64>, _ budget: inout WatchDeliveryBudget, _ now: Instant,
     _ writer: WatchResponseWriter, _ output: inout WatchOutput, startingWith stream: UInt64

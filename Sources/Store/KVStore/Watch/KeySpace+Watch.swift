@@ -99,7 +99,7 @@ extension KeySpace {
     }
     if hub.count == 0 {
       hub.position = revision
-      // The records of an unfinished deletion belong to the next revision.
+      // Exclude the records of an unfinished deletion, because they belong to the next revision.
       hub.nextOrdinal = log.nextOrdinal - UInt64(deletion?.write.sub ?? 0)
     }
     let slot = hub.add(
@@ -128,7 +128,8 @@ extension KeySpace {
 
   // MARK: Permissions
 
-  /// Throws unless the watch is permitted. Returns the grant keys on which it depends, if any.
+  /// Throws unless the watch is permitted. If it is permitted only by grant keys (keys whose
+  /// existence allows the client to read another key), returns those keys.
   private func authorizeWatch(
     _ range: KeyRange, _ identity: ClientIdentity?
   ) throws(KVError) -> [Bytes] {
@@ -139,8 +140,9 @@ extension KeySpace {
     return grants
   }
 
-  /// Returns the cancel reason for a rejected watch. etcd clients expect the full gRPC error, and
-  /// released Keelson components, which have certificate roles, only its message.
+  /// Returns the cancel reason for a rejected watch. etcd clients expect the full gRPC error text.
+  /// Released Keelson components, which are recognized by their certificate roles, expect only the
+  /// message.
   private func cancelReason(_ error: KVError, for identity: ClientIdentity?) -> String {
     let status = error.status
     let isComponent = (try? permissions(identity))?.hasRole == true

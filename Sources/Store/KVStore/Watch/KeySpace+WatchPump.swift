@@ -45,7 +45,7 @@ extension KeySpace {
     var revoked: [Int] = []
     var slots: [Int] = []
     guard var location = log.locate(atOrAfter: hub.nextOrdinal) else {
-      // An import has skipped revisions.
+      // The revision has advanced without new records, because an import skipped revisions.
       return hub.position = revision
     }
     scan: while location.segment < log.segments.count {
@@ -109,8 +109,8 @@ extension KeySpace {
     }
   }
 
-  /// Handles the deletion of a grant key. Watches that depend only on it see nothing after this
-  /// revision.
+  /// Handles the deletion of a grant key, which allows a client to read another key. A watch that
+  /// has no other grant key receives no events after this revision.
   private mutating func handleGrantKeyDeletion(_ key: Bytes, _ revoked: inout [Int]) {
     guard !hub.grants.isEmpty, let slots = hub.grants[key] else { return }
     for slot in slots {
@@ -175,8 +175,9 @@ extension KeySpace {
     hub.nextProgressScan = next
   }
 
-  /// Clients resume after the revision of a progress notification, so an earlier revision would
-  /// make them receive events from before their start.
+  /// Whether the store has reached the revision just before the watcher's next one. A progress
+  /// notification must not be sent earlier: the client would resume from it and receive events from
+  /// before its start revision.
   private func hasReachedStartRevision(of watcher: Watcher) -> Bool {
     watcher.nextRevision - 1 <= revision || configuration.plantedBug.is(.progressBeforeStart)
   }

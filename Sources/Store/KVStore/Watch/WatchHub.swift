@@ -41,11 +41,13 @@ struct Watcher {
   var isOpen = true
   /// Whether it receives changes as they happen. Otherwise it catches up from the log.
   var isSynced = false
-  /// The grant keys that permit this watch, if it has no other permission.
+  /// The grant keys (see `Permissions`) that permit this watch, if the client has no other
+  /// permission for it.
   var grants: [Bytes] = []
   /// When it was last sent a response.
   var lastSent: Instant
-  /// The first and last link of its event chain in the current `WatchPass`.
+  /// The indexes in `WatchPass.links` of this watcher's first and last event in the current pass,
+  /// or -1.
   var firstEvent = -1
   var lastEvent = -1
 }
@@ -69,7 +71,7 @@ struct WatchStream {
   private static let compactedMax = 4096
 
   mutating func recordCompactedWatch(_ id: Int64) {
-    // Limit the memory used by a client that never cancels them.
+    // Limit the memory used by a client that never cancels its compacted watches.
     if compacted.count == Self.compactedMax { compacted.removeAll() }
     compacted.insert(id)
   }
@@ -95,7 +97,7 @@ struct WatcherRegistry {
   var nextOrdinal: UInt64 = 1
   /// The uncongested streams with unsynced watchers, in round-robin order.
   var queue = Deque<UInt64>()
-  /// Watchers by the grant key that permits them.
+  /// The watcher slots for each grant key (see `Permissions`) that permits a watch.
   private(set) var grants: [Bytes: [Int]] = [:]
   /// Watches that the server ended and whose clients must still be notified.
   var cancellations: [Cancellation] = []

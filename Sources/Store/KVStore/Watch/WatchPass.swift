@@ -4,7 +4,8 @@ import Protobuf
 /// One batch of log records, and their encoded events for the watchers.
 struct WatchRecordBatch {
   var records: [LogRecord] = []
-  /// The encoded events and their ranges. Each variant is encoded once.
+  /// The encoded events. Each record is encoded at most once with its previous value and once
+  /// without.
   var encoded = ByteBuffer()
   private var plain: [Range<Int>] = []
   private var withPrevious: [Range<Int>] = []
@@ -46,12 +47,14 @@ struct WatchRecordBatch {
     record.writeKeyValue(into: &encoded, field: 2)
     // A compacted previous value is omitted, even if it has not been physically removed yet.
     if wantsPrevious, record.main > compacted {
-      // As in etcd, it is the key at the revision before, even if one Txn changed the key twice.
+      // As in etcd, the previous value is the one at the preceding revision, even if one Txn
+      // changed the key twice.
       var previous = log.record(record.previous)
       while let same = previous, same.main == record.main { previous = log.record(same.previous) }
       if let previous, !previous.isTombstone { previous.writeKeyValue(into: &encoded, field: 3) }
     }
-    // Few watchers request the origin, so their events are not shared.
+    // Few watchers request the time and author of a write, so such events are not cached for other
+    // watchers.
     if watcher.wantsOrigin {
       encoded.write(varint: UInt64(bitPattern: record.wallMilliseconds), field: 1000)
       encoded.write(bytes: record.user, field: 1001)
@@ -69,7 +72,7 @@ extension Watcher {
   }
 }
 
-/// The approximate work limit of one pump, in response bytes and scanned records.
+/// The approximate work limit of one `pumpWatches` call, in response bytes and scanned records.
 struct WatchDeliveryBudget {
   var bytes: Int
   var records: Int

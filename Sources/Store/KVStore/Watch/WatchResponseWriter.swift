@@ -40,7 +40,8 @@ struct WatchResponseWriter {
     }
   }
 
-  /// etcd sends revision 0 here; clients read compact_revision.
+  /// Writes the response that cancels a watch because of a compaction. As in etcd, the header's
+  /// revision is 0, and clients read compact_revision.
   func writeCompacted(
     _ stream: UInt64, _ id: Int64, compactRevision: Int64, into output: inout WatchOutput
   ) {

@@ -38,7 +38,8 @@ package enum StreamEvent {
 package protocol MemberStream {
   func send(_ message: Bytes)
 
-  /// Limits the member to at most one more flow-control window, until `resume`.
+  /// Stops reading until `resume` is called. The member can still send at most one flow-control
+  /// window.
   func pause()
   func resume()
 

@@ -185,7 +185,8 @@ extension CallFailure {
     case .lost(let loss): self = .lost(connectionFailure(loss.text))
     case .deadlineExceeded(wasSent: true): self = .deadline
     case .deadlineExceeded(wasSent: false): self = .notConnected(to: endpoint)
-    // A caller that cancels gets no callback, so this means that the connection was closed.
+    // A caller that cancels its own call gets no callback, so a cancellation here means that the
+    // connection was closed.
     case .cancelled: self = .lost(connectionFailure("the connection was canceled"))
     }
   }

@@ -51,7 +51,8 @@ extension StoreCommand {
 }
 
 extension CommandSession {
-  /// Sends a request about users or roles, unless its response could not be printed.
+  /// Sends a user or role request. Fails before sending if the output format cannot print the
+  /// response.
   func send<Request: AuthRequest>(
     _ request: Request
   ) async throws(CommandFailure) -> Request.Response {

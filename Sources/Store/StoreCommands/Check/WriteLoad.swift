@@ -98,7 +98,8 @@ struct WriteLoadGenerator: Sendable {
       let name = Bytes(GoStringFormatting.paddedHex(Int64(Machine.randomUInt64() >> 1)))
       let request = PutRequest(key: Bytes(joining: [prefix, name, padding]), value: value)
       let sent = ContinuousClock.now
-      // A put that was cancelled in flight could be applied after the keys are deleted.
+      // Use a separate task, which is not cancelled, because a put that is cancelled in flight
+      // could be applied after the test's keys are deleted.
       let put = Task { try await client.put(request) }
       switch await put.result {
       case .success: statistics.recordLatency(seconds: (ContinuousClock.now - sent) / .seconds(1))

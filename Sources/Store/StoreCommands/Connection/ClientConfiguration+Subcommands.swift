@@ -79,7 +79,7 @@ extension ClientConfiguration {
   /// Uses TLS for endpoints without a scheme, and rejects other endpoints without TLS.
   mutating func requireTLS(flag: String) throws(CommandFailure) {
     for (index, text) in endpoints.enumerated() {
-      // The client reports an endpoint that is not valid.
+      // Skip an invalid endpoint. The client reports it when it is created.
       guard let endpoint = try? StoreEndpoint(text) else { continue }
       if endpoint.isSecure ?? credentials.requiresTLS { continue }
       guard endpoint.isSecure == nil, endpoint.socketPath == nil else {

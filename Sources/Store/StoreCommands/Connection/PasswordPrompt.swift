@@ -5,8 +5,8 @@ import Linux
 public enum PasswordPrompt {
   private static let bytesMax = 4_096
 
-  /// Ctrl-C ends the line instead of sending SIGINT, so that this process exits only after the
-  /// terminal's settings are restored.
+  /// The shell script that reads a password from the terminal. It makes Ctrl-C end the line instead
+  /// of sending SIGINT, so that this process exits only after the terminal's settings are restored.
   private static let script = """
     saved=$(stty -g) || exit 1
     trap 'stty "$saved"; echo >&2' EXIT

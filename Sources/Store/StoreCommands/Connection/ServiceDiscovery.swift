@@ -35,7 +35,8 @@ struct ServiceDiscovery {
     for (scheme, name) in services {
       for (target, port) in try Self.lookUpSRVRecords(name, at: servers.isEmpty ? [.loopbackV4] : servers) {
         let endpoint = "\(scheme)://\(target.labels.joined(separator: ".")):\(port)"
-        // DNS is not authenticated, so a certificate only counts for a name in the given domain.
+        // DNS is not authenticated, so a TLS endpoint is considered secure only if its name is in
+        // the given domain.
         let isSecure =
           scheme == "https" && (target == domain || target.relativeName(in: domain) != nil)
         if isSecure || isInsecureAllowed {
@@ -77,7 +78,8 @@ struct ServiceDiscovery {
       hint: "Use --endpoints instead.")
   }
 
-  /// Blocks the thread, which has nothing else to do before the endpoints are known.
+  /// Sends an SRV query and waits for the response. Blocking is acceptable, because the thread has
+  /// no other work until the endpoints are known.
   private static func querySRV(
     _ name: DomainName, at server: SocketAddress
   ) throws(Errno) -> DNSMessage {

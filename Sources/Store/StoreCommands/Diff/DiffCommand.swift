@@ -35,7 +35,8 @@ extension StoreCommand {
 }
 
 extension StoreClient {
-  /// Returns the keys of the reconciler of these prefixes, if there is one whose state is readable.
+  /// Returns the `ReconcilerKeys` of the reconciler that maps `desired` to `actual`, or nil if
+  /// there is none or the client may not read its state.
   fileprivate func findReconciler(desired: Bytes, actual: Bytes) async throws(StoreError)
     -> ReconcilerPrefixes?
   {
@@ -123,7 +124,7 @@ private struct DiffSession {
     do {
       return try await client.get(Bytes(joining: ["/registry/nodes/", name])) != nil
     } catch {
-      // A node's own certificate may not read Node objects.
+      // A node's own certificate has no permission to read Node objects.
       guard error == .status(.permissionDenied) else { throw error }
       return false
     }
@@ -168,7 +169,8 @@ private struct DiffSession {
         printUpdates(state.apply(changes))
         continue
       }
-      // The desired keys of a batch are not read again, because they have no pair.
+      // In batch mode, desired keys are not read again, because they have no individual actual
+      // keys.
       let isInput = { [target = state.target] (key: Bytes) in
         target.isBatch && key.hasPrefix(target.prefixes[0])
       }

@@ -43,7 +43,7 @@ extension DiffRow {
       desired: KeyValue(key: prefix, modRevision: newest, value: summary), actual: actual)
     applyReconcilerMarker(marker, actual: actual, isDesired: true) { record in
       guard record.error == nil else { return record.errorRevision >= newest }
-      // A deleted key has no revision, so the number of keys is compared too.
+      // A deletion leaves no key with a newer revision, so the number of keys is compared too.
       let keys = inputs.count { ReconcilerPrefixes.isSupportedKey($0.key.dropFirst(prefix.count)) }
       return record.revision >= newest && record.batchKeys == keys
     }

@@ -3,7 +3,7 @@ import JSON
 
 /// One line of `store diff`: a desired value and the actual value that belongs to it.
 struct DiffRow: Hashable, Sendable {
-  /// Empty when two prefixes are compared.
+  /// The node's name. Empty when two prefixes are compared.
   var node = ""
   var kind = Kind.key
   /// The suffix of the row's keys, such as a pod's UID. It is unique within a kind.
@@ -16,7 +16,7 @@ struct DiffRow: Hashable, Sendable {
   var difference = ""
   /// Whether the process that wrote the actual side no longer runs.
   var isStale = false
-  /// The members that only JSON output has.
+  /// Additional fields that appear only in JSON output.
   var details = JSONObject()
 
   enum Kind: String, CaseIterable, Sendable {
@@ -25,7 +25,8 @@ struct DiffRow: Hashable, Sendable {
     case pod, volume, ingress, key
   }
 
-  /// The table text for values of `difference` that must stay unchanged in JSON output.
+  /// The labels that tables show for some values of `difference`. JSON output must keep the
+  /// original values.
   private static let tableLabels = [
     "not wanted": "not desired", "newer wish not taken up": "desired is newer",
   ]

@@ -23,7 +23,8 @@ struct DiffState {
     return apply(deletions + entries.map { ($0.key, $0) })
   }
 
-  /// Compares only the affected groups again. The result is in the order of the groups.
+  /// Applies changes and compares only the affected groups again. Returns the changed rows, ordered
+  /// by group.
   mutating func apply(_ changes: [Change]) -> [Update] {
     var before: [Bytes: [DiffRow]] = [:]
     for (key, entry) in changes {

@@ -23,7 +23,8 @@ struct NodeDiff {
     var rows =
       desiredAndActualPairs("pods/").map(Self.makePodRow) + desiredAndActualPairs("volumes/").map(Self.makeVolumeRow) + ingresses + otherKeys
     for index in rows.indices where rows[index].actual != nil {
-      // The proxy reports on Ingresses, and its own leased key shows whether it runs.
+      // Ingress reports come from the proxy, so its own leased key shows whether they are stale.
+      // Other reports depend on the node's heartbeat.
       rows[index].isStale =
         rows[index].kind == .ingress ? entries["actual/proxy"] == nil : !hasHeartbeat
     }
@@ -64,8 +65,8 @@ struct NodeDiff {
     }
   }
 
-  /// Returns the row of a pair, with the differences that do not depend on the kind.
-  /// `observedRevision` is the revision of the desired value that the report refers to.
+  /// Returns the row for a desired value and its report, with the checks that are common to all
+  /// kinds. `observedRevision` is the revision of the desired value that the report refers to.
   private static func makeRow(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?) -> DiffRow {
     var row = DiffRow(kind: kind, id: pair.id, name: pair.id.text)
     row.details["desired"] = pair.desired?.json ?? .null

@@ -47,7 +47,8 @@ struct ImportStoreClient: Sendable {
 
   /// Reads the keys with a prefix at a revision, and passes each page and its request to `body`.
   ///
-  /// etcd counts all remaining keys for each page, so the page size grows to several megabytes.
+  /// etcd counts all remaining keys for each page, which makes small pages expensive. The page size
+  /// is therefore increased up to several megabytes.
   func readPages(
     of prefix: Bytes = Bytes(), at revision: Int64,
     _ body: (RangeRequest, RangeResponse) async throws(CommandFailure) -> Void

@@ -79,17 +79,20 @@ struct MirrorTransactionBuilder {
     }
   }
 
-  /// Returns one transaction for each revision. Only the limit on operations splits a revision.
+  /// Returns one transaction for each revision. A revision is split only if it exceeds the limit on
+  /// operations per transaction.
   func transactions(for events: [Event]) -> [TxnRequest] {
     transactions(events) { previous, next, _ in previous.modRevision != next.modRevision }
   }
 
-  /// Returns transactions that put keys of the initial copy, in any grouping.
+  /// Returns the transactions that write the keys of the initial copy, grouped by size instead of
+  /// by revision.
   func transactions(copying keys: [KeyValue]) -> [TxnRequest] {
     transactions(keys.map { Event(kv: $0) }) { _, _, bytes in bytes > Self.transactionBytes }
   }
 
-  /// `splits` gets two adjacent keys and the size of the transaction if it included the second.
+  /// Groups events into transactions. `splits` decides whether to start a new transaction, given
+  /// the previous key, the next key, and the transaction's size if it included the next key.
   private func transactions(
     _ events: [Event], splits: (KeyValue, KeyValue, Int) -> Bool
   ) -> [TxnRequest] {
@@ -131,9 +134,11 @@ private final class StoreMirror {
 
   func run(from revision: Int64) async throws(CommandFailure) {
     var request = WatchCreateRequest(prefix: plan.prefix, startRevision: revision)
-    // A watch that is up to date survives compactions and lost members.
+    // Progress notifications keep the watch's revision current, so it can resume after a compaction
+    // or a member failure.
     request.progressNotify = true
-    // A destination that cannot be reached fails now, not at the first change.
+    // Send an empty transaction, so that an unreachable destination is reported now instead of at
+    // the first change.
     _ = try await destination.call { (client) async throws(StoreError) in
       try await client.txn(TxnRequest())
     }

@@ -46,7 +46,7 @@ struct StoreImport {
   }
 
   mutating func run(waitsForEnter: Bool) async throws(CommandFailure) {
-    // Users that cannot be read must fail the import before any key is copied.
+    // Read the users first, so that a failure ends the import before any key is copied.
     var auth = try await readAuth()
     let newest = try await source.latestRevision()
     try await apply(ImportRequest())
@@ -204,7 +204,7 @@ struct StoreImport {
         try await client.leaseTimeToLive(id: lease.id)
       }
       guard remaining.ttl >= 0 else { continue }
-      // etcd rounds down, and no lease may end early.
+      // Add one second, because etcd rounds the remaining TTL down and no lease may expire early.
       (remaining.header, remaining.ttl) = (nil, min(remaining.ttl + 1, remaining.grantedTTL))
       leases.append(remaining)
     }

@@ -18,7 +18,7 @@ struct ElectionCandidates {
     for (index, event) in events.enumerated() {
       guard let kv = event.kv else { continue }
       candidates[kv.key] = event.type == .delete ? nil : kv
-      // A transaction is atomic, so no candidate leads between two of its events.
+      // A transaction is atomic, so determine the leader only after its last event.
       if index + 1 < events.count, events[index + 1].kv?.modRevision == kv.modRevision { continue }
       if let leader = leaderIfChanged() { changes.append(leader) }
     }

@@ -11,7 +11,8 @@ package struct LockCandidate: Sendable {
   let lease: Int64
   package let key: Bytes
   private let prefix: Bytes
-  /// A stream without elements, which ends at the lease's first renewal.
+  /// A signal for `acquire`: the stream has no elements, and finishes when the lease is first
+  /// renewed.
   private let firstRenewal = AsyncStream<Void>.makeStream()
 
   package init(name: String, lease: Int64, client: StoreClient) {
@@ -23,13 +24,14 @@ package struct LockCandidate: Sendable {
 
   package static func keyPrefix(of name: String) -> Bytes { ArgumentEncoding.decode(name + "/") }
 
-  /// Renews the lease until that fails or the task is cancelled. Run it beside `acquire`.
+  /// Renews the lease until a renewal fails or the task is cancelled. It must run concurrently with
+  /// `acquire`.
   package func keepLeaseAlive() async throws(StoreError) {
     for try await _ in client.keepAlive(id: lease) { firstRenewal.continuation.finish() }
   }
 
-  /// Creates the key and waits until no older one exists. Returns the key as it was read then.
-  /// Fails with `leaseExpired` if the key is deleted first.
+  /// Creates this candidate's key and waits until no older key exists. Returns the key as read when
+  /// the lock was acquired. Fails with `leaseExpired` if the key is deleted first.
   package func acquire(value: Bytes) async throws(StoreError) -> RangeResponse {
     // The client knows when the lease expires only after its first renewal.
     for await _ in firstRenewal.stream {}
@@ -77,7 +79,8 @@ package struct LockCandidate: Sendable {
     return existing?.createRevision ?? response.header?.revision ?? 0
   }
 
-  /// Also returns if the history was compacted, so the caller must read the key again.
+  /// Waits for the deletion of `key` after `revision`. Also returns if the history was compacted,
+  /// so the caller must read the key again.
   private func awaitDeletion(of key: Bytes, after revision: Int64) async throws(StoreError) {
     do throws(StoreError) {
       for try await batch in client.watch(WatchCreateRequest(key: key, startRevision: revision + 1))

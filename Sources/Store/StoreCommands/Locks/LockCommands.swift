@@ -78,7 +78,7 @@ extension CommandSession {
     _ prefix: Bytes, with client: StoreClient, _ view: inout ElectionCandidates
   ) async throws(StoreError) {
     func printLeader(_ leader: KeyValue?, _ header: ResponseHeader?) {
-      // Only the table format fails, which the command has rejected.
+      // Printing fails only for the table format, which the command has already rejected.
       if let leader { try? self.show(RangeResponse(header: header, kvs: [leader])) }
     }
     let list = try await client.range(RangeRequest(prefix: prefix))

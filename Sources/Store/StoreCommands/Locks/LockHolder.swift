@@ -52,7 +52,7 @@ struct LockHolder {
         try await processInputs(inputs, sink)
         return nil
       } catch {
-        // Releasing may take until the timeout, and the user must learn of the failure now.
+        // Print the error now, because releasing the lock may take until the request timeout.
         session.console.writeError(Bytes(error.text))
         return CommandFailure(exitStatus: error.exitStatus, "")
       }
@@ -134,7 +134,7 @@ struct LockHolder {
     var specification = ProcessSpecification(path, Array(program.dropFirst()))
     specification.environment = environment.map { "\($0.key)=\($0.value)" }.sorted()
     specification.descriptors = [nil, 1, 2]
-    // If this process is killed, nothing renews the lease.
+    // Terminate the program if this process is killed, because the lease is no longer renewed.
     specification.deathSignal = .terminate
     specification.newGroup = hasOwnGroup
     do {

@@ -15,7 +15,7 @@ struct AuthOptions: Equatable, Sendable {
   let warnings: [String]
   /// Whether a client certificate's CN names a user.
   let trustsCommonName: Bool
-  /// The value of `--auth-token`, which is compared instead of the key.
+  /// The value of `--auth-token`. `==` compares this value instead of `key`.
   private let tokenFlag: String
 
   static func == (left: Self, right: Self) -> Bool {
@@ -48,7 +48,7 @@ struct AuthOptions: Equatable, Sendable {
       throw .unusable(
         "--auth-token-ttl", reason: "expected a number of seconds from 1 to \(1 << 32)")
     }
-    // As in etcd, 0 is the default.
+    // As in etcd, 0 selects the default of 300 seconds.
     tokenLifetime = .seconds(seconds == 0 ? 300 : seconds)
     let parts = tokenFlag.split(byte: ",").map(String.init)
     if parts == ["simple"] || !usesTokens { return }

@@ -23,8 +23,8 @@ extension ClientPort {
     return identity
   }
 
-  /// Whether a certificate's CN names a user. A node's CN never does, so that the node CA cannot
-  /// issue a certificate for the user root.
+  /// Whether the certificate's common name (CN) is used as a user name. This is never the case for
+  /// a node certificate, so that the node CA cannot issue a certificate for the user `root`.
   func certificateNamesUser(_ certificate: ClientIdentity) -> Bool {
     trustsCommonName && !certificate.commonName.isEmpty
       && certificate.organizations != [CertificateRoles.node]

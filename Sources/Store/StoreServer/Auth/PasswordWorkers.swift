@@ -10,7 +10,7 @@ import StoreServerCore
 final class PasswordWorkers {
   enum Outcome: Sendable {
     case token(String)
-    /// The request with the password's hash, for the member.
+    /// The request, now with the hashed password, to pass to the member.
     case request(ClientEvent)
     case rejected(EtcdStatus)
   }

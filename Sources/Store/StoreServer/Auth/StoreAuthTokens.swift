@@ -38,7 +38,7 @@ struct StoreAuthTokens {
   private let lifetime: Duration
   private var verified: [Bytes: VerifiedToken] = [:]
 
-  /// `key` is nil for simple tokens.
+  /// Creates the token service. `key` is the JWT key, or nil for simple tokens.
   init(key: TokenKey?, lifetime: Duration) {
     configuredKey = key
     self.lifetime = lifetime
@@ -72,7 +72,7 @@ struct StoreAuthTokens {
       let name = claims["username"]?.string, let revision = claims["revision"].flatMap(Self.doubleValue),
       revision >= 1
     else { return nil }
-    // etcd accepts a token of another issuer that has no expiry.
+    // Like etcd, accept an externally issued token without an `exp` claim.
     guard let expiry = claims["exp"].map(Self.doubleValue) ?? .infinity,
       let start = claims["nbf"].map(Self.doubleValue) ?? 0, start * 1_000 <= Double(now.milliseconds)
     else { return nil }

@@ -65,7 +65,7 @@ public final class BackupFile {
   func makeBoltReader() throws(RestoreError) -> BoltReader {
     do throws(BoltError) {
       return try BoltReader(size: imageBytes) { [self] offset, count in
-        // After a failure, the reader reports the missing page.
+        // On a read error, return no bytes. `BoltReader` then reports the page as missing.
         (try? file.read(count, at: offset)) ?? Bytes()
       }
     } catch {

@@ -84,7 +84,8 @@ public struct BackupRestore {
     let (keys, revision) = (state.keyCount, state.revision)
     let clusterIdentity = Self.restoredClusterIdentity(
       planned, hash: try backup.statusHash(of: reader), skipped)
-    // A second restore would reuse the revisions of the first under the same cluster ID.
+    // Reject a second restore of the same backup, because it would reuse the revisions of the first
+    // under the same cluster ID.
     if isInPlace, clusterIdentity.identity == planned.identity {
       throw .restoredBefore(directory, skipped: skipped)
     }
@@ -165,7 +166,7 @@ public struct BackupRestore {
   private static let stagingName = "restoring"
 
   /// Rejects a restore that would store encrypted data as plaintext, or reuse revisions. An
-  /// unreadable directory passes, because that may be the reason for the restore.
+  /// unreadable directory is accepted, because the damage may be the reason for the restore.
   private func checkExistingData(
     _ encryption: EncryptionAtRest, revision: Int64, skipped: Int64
   ) throws(RestoreError) {
@@ -176,7 +177,7 @@ public struct BackupRestore {
     if existing.isEncrypted, !values.isGiven("encryption-key-file") {
       throw .keyFileNeeded(directory)
     }
-    // Half of the bump is left for the revisions that came after the checkpoint.
+    // Reserve half of the revision bump for revisions that were issued after the checkpoint.
     guard skipped > 0, let reached = existing.revision, reached > revision + skipped / 2 else {
       return
     }

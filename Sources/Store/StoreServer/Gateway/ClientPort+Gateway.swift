@@ -18,7 +18,7 @@ struct GatewayCall {
   var socket: GatewaySocket?
 }
 
-/// etcd's JSON gateway: HTTP requests become calls, and their responses become JSON.
+/// etcd's JSON gateway, which converts HTTP requests to gRPC calls and their responses to JSON.
 extension ClientPort {
   private static let post: Bytes = "POST"
   private static let json: Bytes = "application/json"

@@ -53,7 +53,8 @@ final class GatewaySocket: ChannelDelegate {
 
   func peerClosed(_ channel: Channel) { close() }
 
-  /// A client that sends requests and reads no responses must not fill the member's memory.
+  /// Stop reading while the output is congested, so that a client that sends requests but reads no
+  /// responses cannot exhaust the member's memory.
   func congestionChanged(_ channel: Channel) {
     guard !channel.isCongested else { return channel.pauseReading() }
     channel.resumeReading()

@@ -23,7 +23,8 @@ extension ClusterIdentity {
         "automatically repairing the damaged member ID file",
         ["file": directory + "/member"])
       do throws(DiskError) {
-        // `disk` keeps the file open, so it would not see a replacement.
+        // Overwrite the file in place, because `disk` keeps it open and would not see a file that
+        // replaced it.
         try disk.perform([
           .write("member", offset: 0, clusterIdentity.identity.encoded), .sync("member"),
         ])
@@ -37,7 +38,8 @@ extension ClusterIdentity {
       (.success(let identity?), .success(nil)):
       var clusterIdentity = ClusterIdentity(bootstrapping: configuration)
       if clusterIdentity.identity != identity {
-        // The replicated member list replaces this one once it is loaded or received from a peer.
+        // This member list is temporary. The replicated one replaces it once that is loaded or
+        // received from a peer.
         var members = clusterIdentity.memberList.members
         for index in members.indices
         where members[index].id == clusterIdentity.identity.member.value {

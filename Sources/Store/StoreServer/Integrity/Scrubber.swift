@@ -32,11 +32,11 @@ final class BackgroundFileVerifier {
     directory = configuration.dataDirectory
     self.workers = workers
     passInterval = min(configuration.integrity.checkPeriod, Self.passIntervalMax)
-    // Recovery has just verified every file.
+    // Delay the first pass, because recovery has just verified every file.
     nextPass = Machine.now() + passInterval
   }
 
-  /// Does the work of one `period`, and calls `report` on the loop for each finding.
+  /// Runs the checks for one `period`, and calls `report` on the event loop for each finding.
   func verifyNextFiles(
     _ member: borrowing StoreMember, _ clusterIdentity: ClusterIdentity, on loop: EventLoop,
     report: @escaping (Finding) -> Void
@@ -96,7 +96,8 @@ final class BackgroundFileVerifier {
     }
   }
 
-  /// Errors such as a lack of file descriptors do not indicate damage, so the check passes.
+  /// Runs a check and returns its result. Errors that do not indicate damage, such as a lack of
+  /// file descriptors, count as a pass.
   private static func passesUnlessDamaged(_ check: () throws -> Bool) -> Bool {
     do {
       return try check()

@@ -61,7 +61,8 @@ final class StartupRepair {
       guard failure.damagedPart == .log else { throw .member(failure, directory: directory) }
     }
     transport.close()
-    // The directory is marked only after the replacement, so restoring the file by hand works too.
+    // Write the rebuild marker only after the cluster has replaced this member. Until then, an
+    // operator can still restore the damaged file by hand.
     _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity).determineIdentity(
       transport.channelSettings, loop: transport.loop)
     try saveClusterIdentity(named: MemberRebuild.marker)

@@ -35,7 +35,8 @@ public struct DataDirectoryVerification: Sendable {
       let lock = try Self.lockDirectory(path)
       defer { extendLifetime(lock) }
       let encryption = try KeyFile.read(values.text("encryption-key-file"))
-      // A copy of a data directory links to the log of the original, which may be running.
+      // Lock the WAL directory too, because a copy of a data directory links to the log of the
+      // original, whose member may be running.
       let walParent = try Self.walParentDirectory(of: path, values)
       let walLock = try Self.lockDirectory(walParent)
       defer { extendLifetime(walLock) }
@@ -81,7 +82,7 @@ public struct DataDirectoryVerification: Sendable {
     let check = DirectoryCheckResult(memberConfiguration, on: disk, mark: mark) {
       StoreProcess.mapping(of: $0, in: path)
     }
-    // The first release wrote no list of members.
+    // The list is empty for a directory of the first release, which did not store one.
     let isAlone = clusterIdentity.memberList.members.count == 1
     for error in check.errors {
       let root = if case .log = error { disk.rootDirectory(of: "wal") } else { path }
@@ -126,7 +127,8 @@ public struct DataDirectoryVerification: Sendable {
     case .failure(let error): report(error, in: path, isAlone: false)
     case .success: break
     }
-    // The first release wrote no `peers`, and earlier releases no `log-end`.
+    // The first release did not write `peers`, and `log-end` was added later. So `peers` is
+    // required only if one of these files exists.
     let expectsPeers = Files.exists(path + "/peers") || Files.exists(path + "/log-end")
     if expectsPeers, fromPeersFile == nil || identity.map({ $0 != fromPeersFile?.identity }) == true
     {

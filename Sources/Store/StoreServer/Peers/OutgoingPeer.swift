@@ -93,9 +93,9 @@ final class OutgoingPeerConnection: ChannelDelegate {
     PeerFraming.writeHeader(of: frame, into: &scratch)
     channel.write(&scratch)
     for chunk in frame { channel.write(chunk) }
-    // This member's disk watermark must be the first frame on a connection. The buffered frames
-    // follow immediately, because forwarded writes that arrive out of order are treated as
-    // duplicates.
+    // Send the buffered frames directly after the connection's first frame, which must be this
+    // member's disk watermark. They must precede newer frames, because forwarded writes that arrive
+    // out of order are treated as duplicates.
     buffered.take()?.frames.forEach(send)
   }
 

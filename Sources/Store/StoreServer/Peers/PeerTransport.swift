@@ -33,7 +33,8 @@ package final class PeerTransport: Network {
   var onRemoval: () -> Void = {}
   /// Called when a peer with outdated data requests a new member ID.
   var onReplacementRequest: (NodeID) -> Void = { _ in }
-  /// Called with the member list of a member that responded instead of the one that was dialed.
+  /// Called when a different member than the expected one responds at a dialed address, with that
+  /// member's member list.
   var onMemberList: (MemberList) -> Void = { _ in }
   private let initialCluster: InitialCluster
   private let workers: WorkerPool
@@ -181,8 +182,8 @@ package final class PeerTransport: Network {
   private func accept(
     _ socket: consuming Socket, from address: SocketAddress, settings: ChannelSettings
   ) {
-    // A member sends its hello immediately. Closing the oldest connection keeps idle clients from
-    // blocking it.
+    // Members send their hello immediately, so close the oldest connection that has sent none. This
+    // keeps idle clients from blocking members.
     let unidentified = incoming.filter { $0.value.peer == nil }.keys
     if unidentified.count >= TransportLimits.unidentifiedMax, let oldest = unidentified.min() {
       incoming.removeValue(forKey: oldest)?.close()

@@ -38,7 +38,7 @@ extension ClusterIdentity {
   ) -> ClusterIdentity {
     let fromFlags = ClusterIdentity(bootstrapping: configuration)
     guard var saved, saved.identity == stored else {
-      // The first release did not write this file, and `--force-new-cluster` needs no peers.
+      // The first release did not write the file `peers`, and `--force-new-cluster` needs no peers.
       let isForcedNewCluster =
         configuration.forcesNewCluster && stored.cluster != fromFlags.identity.cluster
       return isForcedNewCluster

@@ -22,10 +22,11 @@ public enum EtcdOptions {
     "client-transport-security": "", "peer-transport-security": "peer-",
     "socket-options": "socket-",
   ]
-  /// Keys that etcd's sample file sets for features that stay disabled without another key.
+  /// The prefixes of ignored keys. etcd's sample configuration file sets these keys, but they have
+  /// no effect unless another key enables their feature.
   private static let ignoredKeyPrefixes = ["proxy-", "discovery-fallback"]
 
-  /// The keys of those sections whose flags have other names.
+  /// The keys in `sections` whose corresponding flag has a different name.
   private static let renamedKeys = [
     "crl-file": "client-crl-file", "allowed-hostname": "client-cert-allowed-hostname",
     "peer-allowed-hostname": "peer-cert-allowed-hostname",
@@ -103,7 +104,7 @@ public enum EtcdOptions {
       return []
     }
     if name == "self-signed-cert-validity", text == "0" { return [] }
-    // The file has durations in nanoseconds.
+    // In the configuration file, numeric durations are in nanoseconds.
     return ["--\(name)=\(text)\(kind == .duration && value.string == nil ? "ns" : "")"]
   }
 }

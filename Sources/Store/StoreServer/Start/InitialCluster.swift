@@ -55,7 +55,8 @@ public struct InitialCluster: Equatable, Sendable {
 
   func member(named name: String) -> Member? { members.first { $0.name == name } }
 
-  /// The member with this name whose URLs are `advertised`.
+  /// Returns the member with this name. Throws if there is none, or if its peer URLs differ from
+  /// `advertised`.
   public func member(
     named name: String, advertising advertised: [MemberURL]
   ) throws(ConfigurationError) -> Member {

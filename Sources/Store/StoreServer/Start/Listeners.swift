@@ -56,7 +56,7 @@ final class MemberListeners {
     }
   }
 
-  /// Leaves a file alone if another process has replaced it.
+  /// Removes the socket files that this process created, unless another process has replaced them.
   func removeSocketFiles() {
     for (path, inode) in socketFiles where (try? Files.status(path).inode) == inode {
       // If this fails, the next start replaces the file.
@@ -100,7 +100,8 @@ final class MemberListeners {
     }
   }
 
-  /// Returns the address of a URL, and the address families that no other URL already uses.
+  /// Returns the address to listen on for a URL, and the address families that no other listen URL
+  /// already uses.
   private func listenAddress(of url: MemberURL) throws(StartError) -> (
     SocketAddress, ListeningFamilies
   ) {

@@ -10,7 +10,8 @@ import Transport
 /// existing one, or has lost its data. It queries the other members of `--initial-cluster`.
 struct MemberBootstrap {
   let configuration: StoreConfiguration
-  /// This member's previous identity, if that must be replaced first. Its peers are queried too.
+  /// This member's previous identity, if the cluster must replace it before the member can join.
+  /// The peers stored in that identity are queried too.
   var predecessor: ClusterIdentity?
 
   /// The timeout when bootstrapping. It is short, because the other members may not have started.
@@ -55,7 +56,8 @@ struct MemberBootstrap {
   /// Returns this member's identity, or nil if it has not been added to the cluster yet.
   func determineIdentity(by responses: [MemberListQuery.Response]) throws(StartError) -> ClusterIdentity? {
     let initial = ClusterIdentity(bootstrapping: configuration)
-    // With the same URLs, a different token bootstraps a different cluster.
+    // Ignore responses from other clusters: the same URLs with a different token form a different
+    // cluster.
     let relevant = responses.filter { response in
       if let predecessor { return response.cluster == predecessor.identity.cluster }
       return !mayBootstrap || response.cluster == initial.identity.cluster

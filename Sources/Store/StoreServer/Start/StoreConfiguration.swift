@@ -318,7 +318,8 @@ extension StoreConfiguration {
     return min(given, ceiling)
   }
 
-  /// As in etcd, 0 selects the default, and the minimum replaces a shorter interval.
+  /// Returns `--watch-progress-notify-interval`. As in etcd, 0 selects the default, and a value
+  /// below the minimum is raised to the minimum.
   private static func watchProgressInterval(
     _ values: FlagValues, _ warnings: inout [String]
   ) -> Duration {
@@ -343,7 +344,8 @@ extension StoreConfiguration {
     }
     let metrics = try listenURLs(ifSet: values.text("listen-metrics-urls"))
     let http = try listenURLs(ifSet: values.text("listen-client-http-urls"))
-    // Without the gateway, etcd gives no access to keys at the HTTP URLs.
+    // Without the gateway, etcd serves no keys at `--listen-client-http-urls`, so those URLs are
+    // treated as metrics URLs.
     let servesKeys = values.boolean("enable-grpc-gateway")
     return servesKeys ? (clients + http, metrics) : (clients, metrics + http)
   }

@@ -29,7 +29,7 @@ struct StoreLogOptions: Equatable, Sendable {
 
   init(_ values: FlagValues) throws(ConfigurationError) {
     let name = values.text("log-level").lowercased()
-    // The errors that stop a member are logged at the level error.
+    // Levels above `error` map to `error`, which is the level of the errors that stop a member.
     let aliases: [String: LogLevel] = [
       "": .info, "warning": .warn, "dpanic": .error, "panic": .error, "fatal": .error,
     ]

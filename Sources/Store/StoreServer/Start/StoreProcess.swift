@@ -20,7 +20,8 @@ public enum StoreProcess {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
     // The responses of one loop iteration and the segments between two checkpoints each take about
-    // 1 MiB. Allocating new pages for them would be three quarters of the cost of a list.
+    // 1 MiB. Retain freed memory for them, because allocating new pages would account for three
+    // quarters of the cost of a list request.
     Machine.retainFreedMemory(blockBytes: 2 << 20, freeBytes: 8 << 20)
     do {
       if case .exit(let code) = try serve(configuration, livenessSignal) { return code }
@@ -33,8 +34,8 @@ public enum StoreProcess {
     }
   }
 
-  /// The exit code by which a member that cannot execute its program asks the cluster supervisor
-  /// for an immediate restart. It is EX_TEMPFAIL of sysexits.h.
+  /// The exit code with which a member that cannot re-execute its own program asks the cluster
+  /// supervisor for an immediate restart. It is EX_TEMPFAIL of sysexits.h.
   public static let restartExitCode: Int32 = 75
 
   /// Returns the file in /dev/shm that belongs to a member's data directory.
@@ -83,7 +84,8 @@ public enum StoreProcess {
     // for each other.
     let newIdentity = try bootstrapIdentity(configuration, workers, logger, on: auxiliaryLoop)
 
-    // Open the ports first, because a process that holds them may also hold the data directory.
+    // Open the ports before the data directory, because a process that is using the ports may also
+    // be using the directory.
     let clients = try wrappingErrno("cannot start a thread") { () throws(Errno) in
       try ClientPort(loop: loop, configuration: configuration, logger: logger)
     }

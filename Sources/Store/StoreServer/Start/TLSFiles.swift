@@ -6,7 +6,8 @@ extension StoreConfiguration {
   /// The TLS settings of one port. The PEM files are read again when they change.
   public struct TLSFiles: Equatable, Sendable {
     let credentials: TLSCredentials
-    /// The CAs of the certificates that clients must present. With nil, none is requested.
+    /// The CAs that must have signed clients' certificates. If nil, no client certificate is
+    /// requested.
     public let trustedCAs: String?
     let policy: TLSPolicy
     /// `--peer-client-cert-file` and `--peer-client-key-file`, for connections to other members.
@@ -70,7 +71,8 @@ extension StoreConfiguration.TLSFiles {
     }
   }
 
-  /// Returns nil if neither the certificate nor the key is given.
+  /// Returns the certificate and key files from the flags with `prefix`, or nil if neither is set.
+  /// Throws if only one is set.
   private static func certificateAndKey(
     _ values: FlagValues, prefix: String
   ) throws(ConfigurationError) -> TLSCredentials? {

@@ -3,7 +3,8 @@ import Linux
 
 /// etcd's flags for features that this store does not have.
 enum UnsupportedOptions {
-  /// Flags that only tune etcd's internals, or a feature in `rejected`. They cause a warning.
+  /// Flags that only tune etcd's internals or one of the features in `rejected`. They are ignored
+  /// with a warning.
   static let ignored: [(name: String, kind: FlagSet.Kind)] = {
     let alsoExperimental = [
       "bootstrap-defrag-threshold-megabytes", "distributed-tracing-address",
@@ -83,8 +84,9 @@ enum UnsupportedOptions {
     }
   }
 
-  /// Returns warnings, and throws for an unsupported feature. Earlier releases ignored the
-  /// environment variables, so these only cause a warning for a member that already has data.
+  /// Returns warnings for ignored flags, and throws if an unsupported feature is requested. Earlier
+  /// releases ignored environment variables, so a feature that is set by one causes only a warning
+  /// if the member already has data.
   static func validateFlags(_ values: FlagValues) throws(ConfigurationError) -> [String] {
     let spelling = AccessOptions(values: values).flagNameAsGiven
     let ineffective =

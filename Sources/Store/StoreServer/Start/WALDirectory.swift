@@ -14,18 +14,19 @@ struct WALDirectory: Equatable, Sendable {
   let dataDirectory: String
   /// The value of `--wal-dir`, or empty.
   let path: String
-  /// Earlier releases ignored `ETCD_WAL_DIR`, so the variable alone never moves an existing log.
+  /// Whether `path` came from `ETCD_WAL_DIR`. Earlier releases ignored that variable, so it never
+  /// causes an existing log to be moved.
   var isFromEnvironment = false
   /// Whether the operator has confirmed with `--discard-log-from=wal` that the log is lost.
   var acceptsLoss = false
 
   static let idFile = "wal-id"
 
-  /// The link, or the log's own directory.
+  /// The path `wal` in the data directory: either the symbolic link or the log directory itself.
   private var local: String { dataDirectory + "/wal" }
   private var external: String { path + "/wal" }
   private var movingID: String { "\(path)/\(Self.idFile).moving" }
-  /// The name of the local log between the end of its copy and its removal.
+  /// The temporary name of the local log after it has been copied and before it is removed.
   private var moved: String { dataDirectory + "/wal.moved" }
 
   /// Checks the two directories and links them. The caller holds the data directory's lock.
@@ -110,8 +111,9 @@ struct WALDirectory: Equatable, Sendable {
     try Files.syncDirectory(dataDirectory)
   }
 
-  /// A restore, a rebuild or a discarded log moves the link to `DATA/before-...`. This moves its
-  /// log to `WAL/before-...`, so that the archived data stays complete.
+  /// Moves the log of an archived data directory to `WAL/before-...`, so that the archive stays
+  /// complete. A restore, a rebuild or a discarded log has already moved the link to
+  /// `DATA/before-...`.
   private func archiveOldLog(_ found: Bytes?) throws(StartError) {
     guard let (name, link) = archivedLink else { return }
     let owner = try Self.readID(in: Files.directory(of: link))
@@ -149,7 +151,8 @@ struct WALDirectory: Equatable, Sendable {
     }
   }
 
-  /// Whether the path is empty or a usual name for the default location, such as etcd's.
+  /// Whether `path` is empty or refers to the default log location, including etcd's
+  /// `DATA/member/wal`.
   private var namesLocalLog: Bool {
     let data = Self.resolvedPath(dataDirectory)
     let defaults = [data, data + "/member/wal", Self.resolvedPath(local)]

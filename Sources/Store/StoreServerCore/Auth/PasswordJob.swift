@@ -7,7 +7,7 @@ public struct PasswordJob: Sendable {
     /// Compare the password with the hash, and respond to the Authenticate call with a token for
     /// this auth revision. The hash is empty if the user does not exist.
     case verify(user: Bytes, hash: Bytes, revision: UInt64)
-    /// Hash the password, and give the member `request(with:)`.
+    /// Hash the password, then pass the result of `request(with:)` to the member.
     case hash(RPCMethod, ClientIdentity?, request: Bytes)
   }
 

@@ -51,7 +51,8 @@ extension StoreMember {
     propose(.auth, change.encoded, identity, for: .unary(origin))
   }
 
-  /// Whether Keelson's controllers use this store without a certificate role.
+  /// Whether enabling authentication would lock out Keelson's controllers, because they use this
+  /// store without certificate roles.
   private var wouldLockOutComponents: Bool {
     guard !keySpace.isAuthEnabled, !keySpace.hasCertificateRoles else { return false }
     return ["/election/", "/registry/"].allSatisfy {
@@ -100,7 +101,8 @@ extension StoreMember {
     let user = Bytes(request.name)
     let hash = try keySpace.passwordHash(of: user)
     guard !keySpace.tokenSecret.isEmpty else {
-      // A backup has no token secret, so the first call after a restore proposes one.
+      // Backups do not contain the token secret, so the first Authenticate call after a restore
+      // proposes a new one.
       let offer = AuthChange(
         .offerSecret, request: Bytes(), secret: configuration.proposedTokenSecret)
       return propose(.auth, offer.encoded, .store, for: .authenticate(origin, request))
@@ -112,7 +114,8 @@ extension StoreMember {
 
   // MARK: - Members of older versions
 
-  /// Queues an `auth` command, or one with a user, in a form that every member can read.
+  /// Queues an `auth` command, or a command whose identity has a user, in a log format that every
+  /// member supports. The command is delayed or rejected if that is not possible yet.
   mutating func enqueueIfFormatSupported(_ write: WriteAwaitingFormatCheck) {
     var write = write
     if write.command.identity?.user != nil, !keySpace.isAuthUsed {

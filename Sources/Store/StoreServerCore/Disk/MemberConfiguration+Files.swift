@@ -15,7 +15,8 @@ extension MemberConfiguration {
     if wal.plantedBug.is(.segmentUnsynced) {
       return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
     }
-    // Each write is longer by the encryption's overhead, so that those bytes need no further sync.
+    // Add the encryption overhead to the write size, so that it does not require an additional
+    // write and sync.
     let step = limits.checkpointWriteBytes + stored.count - bytes.count
     return stride(from: 0, to: stored.count, by: step).map { offset in
       let chunk = stored.dropFirst(offset).prefix(step)

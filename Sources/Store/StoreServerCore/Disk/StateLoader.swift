@@ -58,8 +58,8 @@ struct StateLoader {
       try perform(configuration.writeOperations(manifest))
     }
     try perform((logEnd == nil ? LogEndFile.reset : []) + [LogEndFile.updateOperation(to: log.durable)])
-    // A checkpoint copied from a peer can have a later term than the log. In the earlier term this
-    // member would confirm the checkpoint's index to a stale leader.
+    // A checkpoint copied from a peer can have a later term than the log. Adopt that term, because
+    // this member would otherwise acknowledge the checkpoint's index to a stale leader.
     let term = manifest.snapshot.last.term
     let hardState = recovery.hardState.term < term ? HardState(term: term) : recovery.hardState
     manifest.durableFloor = .zero
@@ -70,8 +70,9 @@ struct StateLoader {
       tornPosition: recovery.tornPosition)
   }
 
-  /// Substitutes for a missing `LogEnd`: an unreadable last batch counts as durable if the log
-  /// lacks an entry that this member has applied.
+  /// Returns a lower bound for the log's durable end, for use when the `LogEnd` file is missing. An
+  /// unreadable last batch is treated as durable if the log lacks an entry that this member has
+  /// applied.
   func minimumDurablePosition(for mark: AppliedEntryMark?, after manifest: CheckpointManifest) -> WALPosition {
     guard let mark else { return .zero }
     let last = manifest.snapshot.last

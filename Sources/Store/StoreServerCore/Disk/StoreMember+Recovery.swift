@@ -116,14 +116,16 @@ extension StoreMember {
   }
 }
 
-/// How far a member had come when its previous process ended, according to its disk.
+/// The log positions that a member had reached when its previous process ended, according to its
+/// disk.
 struct RecoveredProgress {
   /// An index that is known to be committed.
   let committed: LogIndex
   /// The last index that the previous process applied, or nil if that is unknown.
   let lastApplied: LogIndex?
 
-  /// `entries` is the log after the checkpoint.
+  /// Derives the positions from the applied mark. `entries` are the log entries after the
+  /// checkpoint.
   init(mark: AppliedEntryMark?, checkpoint: EntryID, entries: [Entry]) {
     let last = entries.last?.id ?? checkpoint
     guard let mark, mark.applied.index >= checkpoint.index else {

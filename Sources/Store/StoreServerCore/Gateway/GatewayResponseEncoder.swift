@@ -90,7 +90,8 @@ public struct GatewayResponseEncoder: Sendable {
   private static func writeObject(
     _ bytes: Bytes, _ message: UInt8, depth: Int, into output: inout ByteBuffer
   ) throws(ProtobufError) {
-    // A response has more levels than its request: a header, or the keys of a range.
+    // Allow more nesting than in a request, because a response adds levels such as a header or the
+    // keys of a range.
     guard depth <= 2 * ProtobufReader.depthMax else { throw .tooDeep(offset: 0) }
     var object = JSONObjectProgress()
     output.write(UInt8(ascii: "{"))

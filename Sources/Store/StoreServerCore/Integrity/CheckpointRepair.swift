@@ -25,7 +25,7 @@ public struct CheckpointRepair {
   private var intact: Set<SegmentID> = []
   private var transfer = Transfer()
   private var attempts = 0
-  /// The peers whose checkpoints were too old. They are requested to write new ones.
+  /// The peers whose checkpoints were too old. They are asked to write new ones.
   private var outdated: Set<NodeID> = []
   private var effects: [MemberEffect] = []
 

@@ -15,7 +15,7 @@ public struct DirectoryCheckResult: Sendable {
   /// The state after all entries, including any that are not committed. Nil after an error.
   public private(set) var state: (revision: Int64, keys: Int)?
 
-  /// Reads all files. Blocks. `mark` and `map` are those of `StoreMember.recover`.
+  /// Reads and verifies all files. Blocks. See `StoreMember.recover` for `mark` and `map`.
   public init(
     _ configuration: MemberConfiguration, on disk: any Disk, mark: AppliedEntryMark?,
     map: @escaping (FilePath) -> (any MappedFile)?
@@ -25,7 +25,8 @@ public struct DirectoryCheckResult: Sendable {
     if let manifest { checkSegments(of: manifest, loader) }
     let durableFloor =
       LogEndFile.read(from: disk) ?? manifest.map { loader.minimumDurablePosition(for: mark, after: $0) } ?? .zero
-    // Without a manifest, a checkpoint after all entries still lets the checksums be verified.
+    // Without a manifest, assume a checkpoint beyond all entries, so that the log's checksums can
+    // still be verified.
     let last = manifest?.snapshot.last ?? EntryID(term: .zero, index: LogIndex(1 << 62))
     let log = WALInspection(
       configuration.wal, on: disk, checkpoint: last,

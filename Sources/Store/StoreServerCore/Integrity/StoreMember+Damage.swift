@@ -22,7 +22,7 @@ extension StoreMember {
     ]
   }
 
-  /// All files that the scrub has to verify.
+  /// All files that the periodic checksum verification (`Scrubber`) must check.
   public var storedFiles: [StoredFile] {
     activeFiles
       + checkpoint.stored.segments.map {
@@ -31,7 +31,7 @@ extension StoreMember {
       }
   }
 
-  /// Stops the member, unless the file has been released since it was listed.
+  /// Stops the member because a file is damaged, unless the file is no longer in use.
   mutating func handleVerificationFailure(_ path: FilePath) {
     // A snapshot transfer may overwrite segment files. The next pass checks them again.
     if snapshots.isReceiving, path.directory == MemberDirectory.checkpoints { return }

@@ -17,7 +17,8 @@ extension StoreMember {
       $0 != configuration.id && publishedRecord(of: $0)?.comparesHashes == true
     }
     if hashCheck.round == nil {
-      // After a restore, the voters have yet to publish whether they compare hashes.
+      // After a restore, the other voters may not have published yet whether they support hash
+      // comparison.
       let isExpected = raft.configuration.voters.contains {
         $0 != configuration.id && publishedRecord(of: $0) == nil
       }

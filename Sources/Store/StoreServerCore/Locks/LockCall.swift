@@ -32,7 +32,8 @@ struct LockCall {
   var phase = Phase.checking
   var queue = LockQueue(name: Bytes())
   var lease: Int64 = 0
-  /// The lease was granted for this call, and no client knows it before the response.
+  /// Whether the lease was granted for this call. No client knows its ID until the response is
+  /// sent.
   var ownsLease = false
   /// A candidate's value; nil for a lock.
   var value: Bytes?

@@ -65,7 +65,7 @@ struct LockQueue {
   static func proclaimTransaction(_ value: Bytes, as leader: LeaderKey) -> TxnRequest {
     let put = PutRequest(
       key: leader.key, value: value, lease: leader.lease, ignoreLease: leader.lease == 0)
-    // No key has the revision 0, which would compare equal for a missing key.
+    // Replace revision 0 with -1, because a comparison with 0 would succeed for a missing key.
     return TxnRequest(
       compare: [createRevisionComparison(leader.key, at: leader.rev == 0 ? -1 : leader.rev)],
       success: [RequestOp(request: .put(put))])

@@ -157,7 +157,8 @@ extension StoreMember {
         let response = LockResponse(header: member.header, key: call.key)
         return member.finishLockCall(origin, with: response)
       }
-      // Linearizable, because this member may not have applied the end of the caller's lease.
+      // Use a linearizable read, because this member may not yet have applied the expiry or
+      // revocation of the caller's lease.
       member.enqueueRead(.lockQueue, origin, call.identity)
     }
   }
@@ -175,8 +176,8 @@ extension StoreMember {
     leaveLockQueue(origin)
   }
 
-  /// Handles a disconnected client. A key or lease from a pending write is removed once it is
-  /// applied.
+  /// Handles a disconnected client. If a write is pending, the key or lease that it creates is
+  /// removed after the write is applied.
   mutating func abandonLockCall(_ origin: RequestOrigin) {
     guard let call = lockCalls[origin] else { return }
     guard call.phase == .granting || call.phase == .joining else { return leaveLockQueue(origin) }

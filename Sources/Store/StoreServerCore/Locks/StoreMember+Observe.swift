@@ -21,7 +21,7 @@ extension StoreMember {
       return
     }
     guard !response.canceled else {
-      // Fails with the cause if the client has lost its permission.
+      // If the watch ended because the client lost its permission, this read throws that error.
       _ = try readFirstKey(call.queue.leaderRequest(), for: call)
       return failLockCall(origin, .compacted)
     }

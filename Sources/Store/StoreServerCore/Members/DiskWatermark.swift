@@ -4,13 +4,15 @@ import Raft
 /// The durable term and log index of a member. Neither decreases unless the disk is rolled back.
 struct DurableRaftPosition: Equatable {
   var term = Term.zero
-  /// A durable log index. In a watermark it is also committed, so no leader can truncate it.
+  /// A durable log index. In a `DiskWatermark`, the index is also committed, so no leader can
+  /// truncate it.
   var index = LogIndex.zero
 
   func isBehind(_ other: DurableRaftPosition) -> Bool { term < other.term || index < other.index }
 }
 
-/// A disk position that a member has reported to its peers, and must never fall behind.
+/// A durable term and log index that a member has reported to its peers. If the member restarts
+/// with lower values, its disk was rolled back.
 struct DiskWatermark: Equatable {
   /// A random number that identifies the process that reported the watermark.
   let incarnation: UInt64

@@ -3,7 +3,8 @@ import Raft
 
 /// Tracks which peers are responding to the leader.
 struct PeerLiveness {
-  /// When each peer was last active. Raft resets its own flag at each quorum check. Never iterated.
+  /// When each peer was last active. It is tracked here because Raft resets its own activity flag
+  /// at each quorum check. Never iterated.
   private var lastActive: [NodeID: Instant] = [:]
   /// The peers whose connections broke, and that have sent nothing since.
   private var disconnectedPeers: [NodeID] = []

@@ -61,7 +61,8 @@ extension StoreMember {
       return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
     }
     guard var change = try? MemberChange(decoding: command.body) else { return nil }
-    // A member may have restarted with an older release since the origin checked.
+    // Check again, because a member may have restarted with an older release after the member that
+    // received the request checked.
     guard isSupportedByAllMembers(change) else { return nil }
     let (validator, requested) = (validator, change)
     change.decision = Result { () throws(MemberChangeError) in

@@ -65,7 +65,8 @@ extension StoreMember {
     membership.isChanged = true
   }
 
-  /// Sends the replicated member list to a peer. If one exists, every member supports its format.
+  /// Sends the replicated member list to a peer, if there is one. Its existence implies that every
+  /// member can decode it.
   mutating func sendMemberList(to peer: NodeID) {
     if membership.memberList.version > 0 {
       output.send(.memberList(membership.memberList), to: peer)
@@ -125,7 +126,8 @@ extension StoreMember {
 
   /// Proposes the next Raft configuration toward the member list, if this member is the leader.
   private mutating func reconcileRaftConfiguration() {
-    // Once it has a clock, a leader has applied all membership changes of earlier leaders.
+    // A leader has a `clusterClock` only after it has applied all membership changes of earlier
+    // leaders.
     guard keySpace.memberList != nil, clusterClock != nil else { return }
     let validator = validator
     // A removed leader transfers leadership first, so that the others need not wait for an
@@ -143,7 +145,8 @@ extension StoreMember {
   }
 
   var validator: MembershipValidator {
-    // etcd requires 90% of the log, which for a long log may be hours behind.
+    // etcd considers a member caught up at 90% of the log. In a long log, that may be hours behind,
+    // so the lag is also limited to 1,000 entries.
     let allowedLag = min(raft.commitIndex.value / 10, 1_000)
     let since = now.instant + (.zero - configuration.heartbeat * (configuration.electionTicks / 2))
     let alive = raft.progress.filter { membership.liveness.isAlive($0, since: since) }

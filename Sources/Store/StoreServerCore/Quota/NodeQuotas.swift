@@ -65,7 +65,8 @@ extension StoreMember {
     _ usage: SpaceUsage, to account: inout NodeQuotas.NodeQuotaUsage, of name: Bytes
   ) -> EtcdStatus? {
     let quota = configuration.limits.quotaBytes
-    // A node cannot compact, so its history counts only when more than half of the quota is used.
+    // A node cannot compact its history, so old revisions count toward its limit only when the
+    // store has used more than half of its quota.
     let withHistory = keySpace.sizeBytes > quota / 2
     let limit =
       withHistory
@@ -101,7 +102,8 @@ extension StoreMember {
     return SpaceUsage(bytes: put.key.count + value + NodeQuotas.recordOverheadBytes, records: 1)
   }
 
-  /// Counts both branches. The decoder bounds the depth.
+  /// Returns the space needed by the puts in both branches. The decoder's nesting limit bounds the
+  /// recursion.
   private func spaceRequired(for transaction: TxnRequest) -> SpaceUsage {
     var usage = SpaceUsage()
     for operation in transaction.success + transaction.failure {

@@ -22,7 +22,8 @@ extension StoreMember {
     if isForged { throw .permissionDenied }
   }
 
-  /// Checks both branches. The decoder bounds the depth.
+  /// Whether either branch puts a key that belongs to a node. The decoder's nesting limit bounds
+  /// the recursion.
   private func putsNodeKey(_ transaction: TxnRequest) -> Bool {
     (transaction.success + transaction.failure).contains { operation in
       switch operation.request {

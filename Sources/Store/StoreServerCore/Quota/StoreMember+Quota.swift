@@ -12,7 +12,8 @@ extension StoreMember {
     CertificateRoles.node, "controller-manager", "scheduler",
   ]
   private static let reserveBytesMin: UInt64 = 8 << 20
-  /// The maximum number of alarms to suspend: one per member. Only an administrator can raise more.
+  /// The maximum number of NOSPACE alarms that `usingReserve` suspends: one per member. Only an
+  /// administrator can raise more.
   private static let suspendedAlarmsMax = 32
 
   var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
@@ -50,7 +51,8 @@ extension StoreMember {
   mutating func updateNoSpaceAlarm() {
     guard !systemProposals.isPending(.alarm, pendingWrites) else { return }
     if keySpace.hasAlarm(.nospace) {
-      // An alarm that names no member may be an administrator's, and stays until it is disarmed.
+      // Clear only an alarm that names a current member. Any other may have been raised by an
+      // administrator, and stays until it is disarmed.
       let members = membership.memberList
       let alarm = keySpace.alarms.first {
         $0.alarm == .nospace && members[NodeID($0.memberID)] != nil

@@ -5,7 +5,7 @@ public import KubeClientCore
 public struct AppManifests: Sendable {
   public let name: String
   public let namespace: String
-  /// Without a port the application gets neither a Service nor a route.
+  /// The application's port. If it is nil, neither a Service nor an Ingress is created.
   public var port: UInt16?
   /// The host name that an Ingress routes to the application. Without one, a node port is used.
   public var host: String?

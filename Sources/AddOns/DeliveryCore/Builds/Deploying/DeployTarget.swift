@@ -9,7 +9,7 @@ public struct DeployTarget: Sendable {
   /// The Rollout that manages the workload, which may be the workload itself.
   private let rollout: JSONValue?
 
-  /// `rollout` is the Rollout of the same name, if there is one.
+  /// Creates a target for a workload. `rollout` is the Rollout of the same name, if there is one.
   public init(_ object: JSONValue, rollout: JSONValue? = nil) {
     self.object = object
     let isManagedByRollout =
@@ -17,8 +17,8 @@ public struct DeployTarget: Sendable {
     self.rollout = isManagedByRollout || object["kind"] == "Rollout" ? rollout : nil
   }
 
-  /// A canary has both a Deployment and a Rollout. This is the kind of the one that the user
-  /// created, or nil if that is this object.
+  /// The kind of the object that the user created, or nil if the user created this object. A canary
+  /// rollout has both a Deployment and a Rollout, one of which is generated from the other.
   public var primaryKind: String? {
     if containers.isEmpty { return "Deployment" }
     return workload.metadata.ownerReferences.contains { $0.kind == "Rollout" } ? "Rollout" : nil
@@ -30,8 +30,8 @@ public struct DeployTarget: Sendable {
     containers.first { $0.name == container }?.image.nonEmpty
   }
 
-  /// Returns a merge patch that applies only if the workload has not changed since it was read.
-  /// `kubectl rollout history` shows the cause.
+  /// Returns a merge patch that sets a container's image, and applies only if the workload has not
+  /// changed since it was read. `cause` is the text that `kubectl rollout history` shows.
   public func patch(setting image: String, of container: String, cause: String) -> JSONValue {
     let changed = containers.map {
       $0.name == container ? $0.value.merging(["image": .string(image)]) : $0.value
@@ -55,8 +55,8 @@ public struct DeployTarget: Sendable {
     return rollout.map { outcome(ofRollout: $0.at("status")) } ?? deploymentOutcome
   }
 
-  /// A canary succeeds as soon as it serves traffic, even if the previous version's pods are still
-  /// running.
+  /// Returns the outcome that a Rollout's status reports. A canary succeeds as soon as it serves
+  /// traffic, even if the previous version's pods are still running.
   private func outcome(ofRollout status: JSONValue) -> StepOutcome {
     let observed = status["workloadObservedGeneration"]?.int64 ?? 0
     guard object["kind"] == "Rollout" || observed >= object.generation else {

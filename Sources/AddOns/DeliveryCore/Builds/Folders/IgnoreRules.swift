@@ -8,10 +8,10 @@ import Regex
 /// again.
 public struct IgnoreRules: Sendable {
   private var rules: [(pattern: Pattern, isException: Bool)] = []
-  /// Each exception's text up to its first wildcard.
+  /// The literal prefix, up to the first wildcard, of each pattern that starts with `!`.
   private var exceptionStems: [String] = []
 
-  /// A line is not a valid pattern.
+  /// An error for a line that is not a valid pattern.
   public struct InvalidPatternError: Error, Equatable, CustomStringConvertible {
     let line: Int
 
@@ -43,8 +43,8 @@ public struct IgnoreRules: Sendable {
     return rules.last { $0.pattern.matches(in: bytes) }?.isException == false
   }
 
-  /// Returns whether an ignored directory must still be searched, because an exception may match
-  /// inside it.
+  /// Returns whether an ignored directory must still be searched, because a pattern that starts
+  /// with `!` may match inside it.
   public func mayHaveExceptions(below directory: String) -> Bool {
     exceptionStems.contains { $0.hasPrefix(bytes: directory + "/") || directory.hasPrefix($0) }
   }

@@ -6,11 +6,12 @@ struct PipelineJobs {
   let pipeline: Pipeline
   let toolbox: BuildToolsImage
 
-  /// The label on the watcher's Job and pod. Its value is the pipeline's name.
+  /// The label on the Job that polls the repository, and on its pod. Its value is the pipeline's
+  /// name.
   static let watcherLabel = "keelson.dev/watches"
 
-  /// Returns the watcher Job. It exits when it sees a commit other than `known`, or after `tries`
-  /// failures.
+  /// Returns the Job that polls the repository. The Job exits when it sees a commit other than
+  /// `known`, or after `tries` failures.
   func watcherJob(known: String?, tries: Int) -> StepJob {
     let variables = [
       "REVISION": pipeline.head, "KNOWN": known ?? "", "TRIES": String(tries),

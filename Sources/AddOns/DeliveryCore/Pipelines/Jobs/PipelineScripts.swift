@@ -36,8 +36,9 @@ enum PipelineScripts {
   /// Makes the source writable, because a test may run as any user and may write to it.
   static let fetchForTest = fetch + "\nchmod -R a+rwX ."
 
-  /// Exits with the branch's commit as the result when that differs from the known commit. A
-  /// request to its port only triggers an earlier poll, so the caller needs no credentials.
+  /// Polls the branch, and exits with its commit as the result when that differs from the known
+  /// commit. A request to the script's port only triggers an earlier poll, so the caller needs no
+  /// credentials.
   static let watch = #"""
     \#(gitSetup)
     mkdir -p /tmp/www/cgi-bin

@@ -40,7 +40,8 @@ public struct Pipeline: Sendable {
   var address: ObjectAddress { Self.collection.address(of: name, in: namespace) }
   var spec: JSONValue { object.at("spec") }
 
-  /// The annotation of a Namespace that names the namespace whose pipelines may run tests in it.
+  /// The Namespace annotation that allows the pipelines of another namespace to run tests in the
+  /// annotated one. Its value is the name of that other namespace.
   static let testsAnnotation = "keelson.dev/tests-of"
 
   var testNamespace: String { spec["testNamespace"]?.string ?? namespace }

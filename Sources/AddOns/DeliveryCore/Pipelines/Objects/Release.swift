@@ -44,7 +44,7 @@ public struct Release: Sendable {
     ])
   }
 
-  /// The write that stores `status`, or none if it is unchanged.
+  /// The write that stores `status`, or an empty array if the status is unchanged.
   var statusWrites: [APIWrite] {
     status.json == object.at("status") ? [] : [.replaceStatus(address, status.json, observed: object)]
   }

@@ -5,15 +5,16 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// The queries and Jobs that one Rollout's gates need now, and the results so far.
+/// The queries and Jobs that one Rollout's analysis checks (gates) need now, and their results so
+/// far.
 struct RolloutGateChecks {
-  /// The outcomes, named as in `RolloutAttempt.pendingRuns`.
+  /// The results, by the measurement names in `RolloutAttempt.pendingRuns`.
   private(set) var measurements: [String: GateMeasurement] = [:]
   private(set) var queries: [APIQuery] = []
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   private let rollout: JSONValue
-  /// The Rollout's Jobs that no gate has claimed so far.
+  /// The Rollout's Jobs that have not been matched to a gate so far.
   private var unclaimedJobs: [JSONValue]
 
   /// The label on a gate's Job. Its value is the name of the attempt.
@@ -58,7 +59,7 @@ struct RolloutGateChecks {
       "metadata": [
         "labels": [Self.attemptLabel: .string(attempt.name)], "ownerReferences": rollout.asOwner,
       ],
-      // A Job that expires before its outcome is stored would run again.
+      // Remove the TTL, because a Job that is deleted before its outcome is stored would run again.
       "spec": defaults.merging(spec).merging(["ttlSecondsAfterFinished": .null]),
     ]
   }
@@ -67,7 +68,8 @@ struct RolloutGateChecks {
   private mutating func measure(_ measurement: String, by job: JSONValue, replies: RolloutResponses)
     -> GateMeasurement?
   {
-    // A Job's name has at most 63 characters, and the uid keeps shortened names apart.
+    // Shorten the name to fit the limit of 63 characters. The UID prefix keeps shortened names
+    // unique.
     let stem = rollout.name.prefix(36).prefix { $0 != "." }
     let name = "\(stem)-\(rollout.uid.prefix(4))\(measurement)"
     if let index = unclaimedJobs.firstIndex(where: { $0.name == name }) {

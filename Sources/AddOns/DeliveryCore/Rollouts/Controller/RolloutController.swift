@@ -34,7 +34,8 @@ public struct RolloutController: Controller, Sendable {
     }
     let isDependent = key.kind == .replicaSet || key.kind == .job
     let names = isDependent ? versions.compactMap(\.meta.controller?.name) : [key.name]
-    // The labels of a removed ReplicaSet are no longer in the cache.
+    // Also use the changed object itself, because a deleted ReplicaSet and its labels are no longer
+    // in the cache.
     let sets =
       names.flatMap { RolloutAndDeployment.replicaSets(ofDeployment: $0, in: key.namespace, cache) }
       + versions.filter { _ in key.kind == .replicaSet || key.kind == .deployment }
@@ -73,7 +74,8 @@ public struct RolloutController: Controller, Sendable {
     let weights = ServiceWeights(for: pair, in: cache)
     let services = weights.pendingServices[pair.rollout.uid] ?? []
     let blocker = weights.blockers[pair.rollout.uid]
-    // With the generation in its subject, a corrected spec inherits no rejection and no backoff.
+    // Include the generation in the plan's subject, so that a corrected spec does not inherit the
+    // rejection and the backoff of the previous spec.
     let spec = "\(deploymentPath)#\(pair.rollout.generation)"
     step.plans[spec] = pair.deploymentUpdate
     if services.isEmpty, blocker == nil { step.plans[deploymentPath] = pair.replicaOverrideWrites }
@@ -84,7 +86,8 @@ public struct RolloutController: Controller, Sendable {
     let rejections =
       [replies.rejections[spec], replies.rejections[deploymentPath]]
       + services.map { self.replies[.object($0)]?.rejections.values.first }
-    // A rejected write to a Service changes no object, so nothing else would queue this key.
+    // Check again in a second while Services are pending. A rejected write to a Service changes no
+    // object, so nothing else would queue this key.
     if !services.isEmpty { step.requeue(at: now.adding(seconds: 1)) }
     let update = RolloutStatusUpdate(
       of: pair, measurements: checks.measurements,
@@ -101,7 +104,8 @@ public struct RolloutController: Controller, Sendable {
   }
 
   public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
-    // An apply with an unknown field gets status 500 and no reason. Other failures are transient.
+    // A server-side apply with an unknown field fails with status 500 and no reason, so it is
+    // recognized by its message. Failures other than these are transient.
     let isMisspelled = failure?.description.contains("failed to create typed patch") == true
     if let failure, isMisspelled || [400, 403, 422].contains(failure.status) {
       replies[key, default: RolloutResponses()].rejections[subject] = failure.description
@@ -124,7 +128,8 @@ public struct RolloutController: Controller, Sendable {
   }
 }
 
-/// The API's responses that no object records. After a restart they are requested again.
+/// The query responses and write rejections that are kept only in memory. After a restart, the
+/// requests are sent again.
 struct RolloutResponses {
   var responses: [APIQuery: Result<Bytes, APIFailure>] = [:]
   /// The reason why a plan was rejected, by its subject.

@@ -6,7 +6,8 @@ import Objects
 
 /// The desired traffic weights of all rollouts, for the Services that select their pods.
 ///
-/// Weights by the label `pod-template-hash` belong to this controller, and all others to the user.
+/// This controller manages the weights that select by the label `pod-template-hash`. The user
+/// manages all other weights.
 struct ServiceWeights {
   /// The writes for each Service whose weights differ from the desired ones, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]

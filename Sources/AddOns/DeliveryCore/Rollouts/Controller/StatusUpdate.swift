@@ -22,7 +22,8 @@ struct RolloutStatusUpdate {
     }
     next.attempt?.record(measurements, at: now)
     next.advance(workload, now: now)
-    // An undo must know which template it reverts.
+    // Delay an undo request until the Deployment has the desired version's template, so that it is
+    // clear which template to revert.
     if request != .undo || workload.target == next.desiredVersion,
       let pendingRequest = request.take()
     {
@@ -84,8 +85,8 @@ struct RolloutStatusUpdate {
     for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
       status[count] = pair.deployment?["status"]?[count] ?? 0
     }
-    // Until the ReplicaSets reflect a new template, the phase still describes the previous
-    // template.
+    // Advance the observed generations only once the ReplicaSets reflect the new template, because
+    // until then the phase describes the previous template.
     let isCurrent = blocker != nil || pair.workload?.target != nil
     let generations = [
       ("observedGeneration", pair.rollout.generation),

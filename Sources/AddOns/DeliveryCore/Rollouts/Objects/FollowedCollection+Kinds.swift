@@ -3,7 +3,8 @@ public import KubeClientCore
 import Objects
 
 extension ObjectAddress {
-  /// The ConfigMap whose existence makes Deployments wait for replica overrides.
+  /// The ConfigMap that enables replica overrides. While it exists, the Deployment controller lets
+  /// this add-on size the ReplicaSets of Deployments that have a rollout strategy.
   public static let replicaOverrideSwitch = Self(
     "v1", "ConfigMap", namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
 }
@@ -23,8 +24,8 @@ extension FollowedCollection {
     address(of: object.name, in: object.namespace)
   }
 
-  /// Returns the write that sets an annotation, or removes it for nil. There is no write if nothing
-  /// changes.
+  /// Returns the write that sets an annotation, or removes it if `value` is nil. Returns no write
+  /// if nothing would change.
   func annotationWrites(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
     guard object.annotation(key) != value else { return [] }
     return [.patch(address(like: object), ["metadata": ["annotations": [key: .optionalString(value)]]])]

@@ -35,7 +35,8 @@ extension RolloutAndDeployment {
   static func deploymentNames(selectedBy service: StoredObject, in cache: ControllerCache)
     -> [String]
   {
-    // A Deployment gives a ReplicaSet the labels of its pods.
+    // The selector can be matched against the ReplicaSets, because a Deployment gives each
+    // ReplicaSet the labels of its pods.
     let sets = cache.view.objects(
       .replicaSet, in: service.meta.namespace, matching: service.selector)
     return Set(sets.compactMap(\.meta.controller?.name)).sorted()

@@ -3,16 +3,16 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// A Rollout and the Deployment of the same name. The user creates one of them, which then owns the
-/// other.
+/// A Rollout and the Deployment of the same name. The user creates one of the two, and the
+/// controller generates the other, which is owned by the first.
 ///
-/// Both cases use one mechanism: the Deployment has the pods and the strategy, and the Rollout's
-/// status has the progress, where `kubectl replace` and `rollout undo` cannot change it.
+/// In both cases, the Deployment has the pods and the strategy. The Rollout's status has the
+/// progress, so that `kubectl replace` and `rollout undo` cannot change it.
 struct RolloutAndDeployment {
   let rollout: JSONValue
   let deployment: JSONValue?
-  /// The stored progress. Effects depend only on stored state, so that a crash cannot lose the
-  /// reason for an effect.
+  /// The progress that is stored in the Rollout's status. The controller acts only on stored
+  /// progress, so that a crash cannot lose the reason for an action.
   let progress: RolloutProgress?
   /// The Deployment's state, or nil while there is no Deployment that the Rollout can control.
   private(set) var workload: RolloutTarget?
@@ -109,8 +109,8 @@ struct RolloutAndDeployment {
     return [.apply(address, fields, manager: "keelson-rollouts")]
   }
 
-  /// The writes that revert a rolled-back template: first in the Rollout if it has one, then in the
-  /// Deployment.
+  /// The writes that restore the previous pod template after a rollback: first in the Rollout, if
+  /// it has a template, and then in the Deployment.
   var templateRevertWrites: [APIWrite] {
     guard let progress, let deployment, let target = workload?.target,
       target == progress.rolledBack,

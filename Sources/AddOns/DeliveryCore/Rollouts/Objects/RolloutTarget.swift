@@ -82,7 +82,8 @@ extension RolloutTarget.ReplicaSet {
     let fields = AppsV1.ReplicaSet(value: set)
     hash = fields.metadata.labels[RolloutTarget.hashLabel] ?? ""
     replicas = fields.spec.replicas ?? 0
-    // Pods that the set is about to delete cannot be given a weight.
+    // Do not count available pods that the ReplicaSet is about to delete, because they must not get
+    // traffic.
     available = min(replicas, fields.status.availableReplicas)
     hasPods = replicas > 0 || fields.status.replicas > 0
     template = fields.spec.template.value

@@ -6,7 +6,7 @@ enum GateMeasurement: Hashable {
   case bad(String)
 }
 
-/// One gate of an attempt, and the results of its measurements.
+/// The measurement results of one gate (an analysis check) during a rollout attempt.
 struct GateRun: Hashable {
   let gate: RolloutGate
   var due: WallTime

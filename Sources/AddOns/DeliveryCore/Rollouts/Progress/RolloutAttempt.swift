@@ -33,8 +33,7 @@ struct RolloutAttempt: Hashable {
     if case .pause = step { stepStartTime != nil } else { false }
   }
 
-  /// The gates that still need measurements, each with a name that is unique to its next
-  /// measurement.
+  /// The gates that still need measurements, each with a unique name for its next measurement.
   var pendingRuns: [(name: String, run: GateRun)] {
     let ofStep = stepRuns.enumerated().filter { !$1.hasPassed }
     let ofBackground = backgroundRuns.enumerated().filter { _, run in
@@ -60,7 +59,7 @@ struct RolloutAttempt: Hashable {
 
   // MARK: - Advancing
 
-  /// Records the measurements, which are named as in `pendingRuns`.
+  /// Records measurement results, which are keyed by the names in `pendingRuns`.
   mutating func record(_ measurements: [String: GateMeasurement], at now: WallTime) {
     for (position, run) in stepRuns.enumerated() {
       guard let found = measurements[measurementName(of: run, at: "\(index)-\(position)")] else { continue }
@@ -115,7 +114,8 @@ struct RolloutAttempt: Hashable {
     case .analysis(let gates): stepRuns = GateRun.initialRuns(gates, at: now)
     case .pause, .awaitBackgroundGates: break
     }
-    // A canary without traffic has no data yet, which would count against it.
+    // Start the background gates only once the canary gets traffic, because missing data would
+    // count as a failed measurement.
     if backgroundRuns.isEmpty, index >= strategy.backgroundStart,
       weight > 0 || step == .awaitBackgroundGates
     {

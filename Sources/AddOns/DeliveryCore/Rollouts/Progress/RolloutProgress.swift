@@ -14,7 +14,7 @@ struct RolloutProgress: Hashable {
   /// The stable version. It keeps all its pods, so that it can serve all traffic again at any time.
   var stable: String
   var attempt: RolloutAttempt?
-  /// The previously stable version, to which `undo` returns.
+  /// The previous stable version, which `undo` restores.
   var previous: String?
   /// The time until which the previous version keeps its pods.
   var standbyEnd: WallTime?
@@ -23,12 +23,12 @@ struct RolloutProgress: Hashable {
   var rolledBack: String?
   /// The reason why the last attempt was rolled back.
   var failure: String?
-  /// The version of that attempt, which `retry` starts again.
+  /// The version of the last attempt that was rolled back. `retry` starts it again.
   var failed: String?
 
   var desiredVersion: String { attempt?.candidate ?? stable }
 
-  /// The size of each version in percent of the replicas.
+  /// The number of pods of each version, as a percentage of the desired replicas.
   var percents: [String: Int64] {
     var percents: [String: Int64] = [stable: 100]
     if let attempt { percents[attempt.candidate] = Int64(attempt.percent) }
@@ -97,7 +97,9 @@ struct RolloutProgress: Hashable {
     (attempt, failure, failed) = (nil, nil, nil)
     guard version != stable, case .success(let strategy) = workload.strategy else { return }
     attempt = RolloutAttempt(candidate: version, strategy: strategy, startTime: now)
-    // A rollback must be fast, and a stable version without available pods needs no protection.
+    // Skip the steps when returning to the previous version, because a rollback must be fast. Also
+    // skip them if the stable version has no available pods, because there is no traffic to
+    // protect.
     let isOnStandby = version == previous && standbyEnd != nil
     if isOnStandby || workload[stable]?.available == 0 { attempt?.skipToEnd() }
   }

@@ -7,7 +7,7 @@ public enum RolloutRequest: String, Sendable {
   case promoteFully
   case abort
   case undo
-  /// Starts the version that was rolled back again, from the first step.
+  /// Restarts the rollout of the rolled-back version from the first step.
   case retry
 
   public func rejectionReason(to rollout: JSONValue) -> String? {

@@ -18,7 +18,8 @@ struct RolloutGate: Hashable {
     case job(JSONValue)
   }
 
-  /// Reads the gates of an analysis. `others` lists the other fields that the analysis may have.
+  /// Reads the gates of an analysis. `others` lists the fields that the analysis may have in
+  /// addition to `metrics`.
   static func parseAll(in analysis: JSONField, beside others: [String] = [])
     throws(JSONFieldError) -> [RolloutGate]
   {
@@ -62,7 +63,7 @@ struct RolloutGate: Hashable {
   }
 }
 
-/// The names that a gate's query or Job may use between double braces.
+/// The values of the `{{ }}` placeholders that a gate's query or Job may use.
 struct Placeholders {
   /// The ReplicaSet names, which are also the prefixes of their pods' names.
   var canary = ""

@@ -5,7 +5,7 @@ extension JSONField {
   private static let entriesMax = 100
   private static let durationMax = Duration.seconds(30 * 86_400)
 
-  /// Returns the name of the only member, which must be one of the choices.
+  /// Returns the name of the object's only member, which must be one of `choices`.
   func onlyKey(among choices: [String]) throws(Failure) -> String {
     try rejectUnknownMembers(choices)
     if names.count == 1 { return names[0] }

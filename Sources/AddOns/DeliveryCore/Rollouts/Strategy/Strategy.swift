@@ -29,7 +29,8 @@ struct RolloutStrategy: Hashable {
     case awaitBackgroundGates
   }
 
-  /// The strategies that a bare name stands for. Each pauses once for manual promotion.
+  /// The full strategies for the short forms that consist of only a name. Each pauses once for
+  /// manual promotion.
   private static let shorthands: [JSONValue: JSONValue] = [
     "blueGreen": ["blueGreen": ["autoPromotionEnabled": false]],
     "canary": ["canary": ["steps": [["setWeight": 10], ["pause": [:]]]]],
@@ -52,7 +53,8 @@ struct RolloutStrategy: Hashable {
     standby = try root[kind]["scaleDownDelaySeconds"].readDuration() ?? standby
   }
 
-  /// Returns the new version's pods at a step, in percent of the replicas.
+  /// Returns the number of the new version's pods at a step, as a percentage of the desired
+  /// replicas.
   func replicaPercent(at index: Int) -> Int {
     steps[...index].reduce(percentMin) { percent, step in
       if case .weight(let weight) = step { max(percent, weight) } else { percent }
@@ -60,7 +62,8 @@ struct RolloutStrategy: Hashable {
   }
 
   private mutating func readCanary(_ field: JSONField) throws(JSONFieldError) {
-    // Every Service of the pods is weighted, and the stable version keeps all its pods.
+    // The ignored fields are unnecessary, because every Service that selects the pods gets traffic
+    // weights, and the stable version keeps all its pods.
     try field.rejectUnknownMembers(
       ["steps", "analysis", "canaryService", "scaleDownDelaySeconds"],
       ignoring: ["stableService", "trafficRouting", "maxSurge", "maxUnavailable"])

@@ -28,7 +28,8 @@ struct SuccessCondition: Hashable {
     self.bound = bound
   }
 
-  /// Evaluates the response to a Prometheus instant query. Only numbers can pass.
+  /// Evaluates the response to a Prometheus instant query. A result that is not numeric fails the
+  /// condition.
   func evaluate(_ response: Result<Bytes, APIFailure>) -> GateMeasurement {
     let data: JSONValue?
     do {

@@ -2,12 +2,13 @@ import Base
 import JSON
 import KubeClientCore
 
-/// Rewrites a service in `LongSyntax` as `docker compose config` prints it: with typed values, and
-/// with the defaults filled in.
+/// Converts a service from the long syntax to the form that `docker compose config` prints: with
+/// typed values, and with the defaults filled in.
 enum CanonicalSyntax {
   private typealias Conversion = @Sendable (ComposeField) throws -> JSONValue
 
-  /// The conversions for paths that are separated by spaces. `*` is each member or element.
+  /// The conversions, each with the space-separated field paths that it applies to. In a path, `*`
+  /// matches any member or element.
   private static let conversions: [(paths: String, convert: Conversion)] = [
     (
       "expose.* environment.* labels.* annotations.* sysctls.* build.args.* deploy.labels.* group_add.* ports.*.published",

@@ -1,7 +1,8 @@
 import Base
 import JSON
 
-// Interpolation converts any value to a string, so numbers and booleans may be strings.
+// Typed accessors for field values. They also accept numbers and booleans that are written as
+// strings, because interpolation converts every value to a string.
 extension ComposeField {
   public func text() throws(ComposeFinding) -> String {
     guard let scalar, !scalar.isNull else { throw unexpectedValueError("a string") }
@@ -55,7 +56,8 @@ extension ComposeField {
     return Int((cores * 1000).rounded())
   }
 
-  /// Reads a file mode. A string is octal. A number was already converted from `0440` by YAML.
+  /// Reads a file mode. A string is parsed as octal. A number is used as is, because the YAML
+  /// parser has already converted an octal literal such as `0440`.
   func fileMode() throws(ComposeFinding) -> Int {
     guard let written = scalar?.string else { return try integer(in: 0...0o777) }
     guard let mode = Int(written.replacing(bytes: "0o", with: ""), radix: 8),

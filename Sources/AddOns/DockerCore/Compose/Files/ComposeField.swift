@@ -17,7 +17,8 @@ public struct ComposeField: Sendable {
     case mapping([ComposeField])
   }
 
-  /// `locate` returns the source location of a path such as `[services][web][ports][0]`.
+  /// Creates a field from a parsed value. `locate` returns the source location of a path such as
+  /// `[services][web][ports][0]`.
   init(_ value: JSONValue, name: String, path: String = "", locate: (String) -> String) {
     self.name = name
     location = locate(path)

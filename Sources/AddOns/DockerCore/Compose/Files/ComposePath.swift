@@ -27,7 +27,7 @@ enum ComposePath {
 }
 
 extension Sequence {
-  /// Keeps the first element of each key, in order.
+  /// Returns the elements in order, keeping only the first element for each key.
   public func distinct<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
     var seen: Set<Key> = []
     return filter { seen.insert(key($0)).inserted }

@@ -17,7 +17,7 @@ struct DotEnvFile {
     }
   }
 
-  /// Repairs the encoding of comment lines, which editors often save as Latin-1.
+  /// Replaces invalid UTF-8 in comment lines, because editors often save comments as Latin-1.
   private static func withReadableComments(_ bytes: Bytes) -> Bytes {
     guard !bytes.array.contains(0) else { return bytes }
     let lines = bytes.array.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)

@@ -36,7 +36,8 @@ extension LongSyntaxNormalizer {
       case "shared", "rshared", "slave", "rslave", "private", "rprivate":
         bind["propagation"] = written.withValue(.string(String(option)))
       case "z", "Z": bind["selinux"] = written.withValue(.string(String(option)))
-      // These matter only on macOS.
+      // These options are ignored: `rw` is the default, and the others have an effect only on
+      // macOS.
       case "rw", "cached", "delegated", "consistent": break
       default:
         throw written.error("unknown mount option `\(option)`; expected an option such as ro")

@@ -41,7 +41,8 @@ struct LongSyntaxNormalizer {
       if let build = service["build"], let file = service["dockerfile"] {
         service["build"] = build.withValue(["context": build.json, "dockerfile": file.json])
       }
-      // In a service that uses `extends`, each of these keys replaces the other.
+      // In a service that uses `extends`, setting `image` clears an inherited `build`, and vice
+      // versa.
       for (key, other) in [("image", "build"), ("build", "image")] where service[other] == nil {
         guard var reset = service[key]?.withValue(.null) else { continue }
         reset.replaces = true

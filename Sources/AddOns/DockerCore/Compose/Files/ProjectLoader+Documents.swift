@@ -31,7 +31,8 @@ extension ProjectLoader {
     return merged
   }
 
-  /// A no-break space looks like a space, and often causes an error only in the next line.
+  /// Converts a YAML error to a finding. It also checks the previous line for a no-break space,
+  /// which looks like a space and often causes an error only in the next line.
   private static func finding(for error: YAMLError, in text: Bytes, file: String) -> ComposeFinding
   {
     let lines = text.text.split(byte: "\n", omittingEmptySubsequences: false)
@@ -161,7 +162,8 @@ extension ProjectLoader {
     return service
   }
 
-  /// Sets each key that has no value to the caller's environment variable of that name.
+  /// Returns the mapping with each key that has no value set to the caller's environment variable
+  /// of that name.
   private func inheritingEnvironment(_ mapping: ComposeField) -> ComposeField {
     let members = mapping.members.map { member in
       guard member.isNull, let value = variables.values[member.name] else { return member }

@@ -27,8 +27,8 @@ public struct ProjectLoader {
     "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml",
   ]
 
-  /// `directory` is the working directory. `read` receives absolute paths, and returns nil if the
-  /// file does not exist.
+  /// Creates a loader. `directory` is the working directory. `read` receives absolute paths, and
+  /// returns nil if the file does not exist.
   public init(
     directory: String, environment: [String: String], read: @escaping (String) throws -> Bytes?
   ) {
@@ -39,7 +39,7 @@ public struct ProjectLoader {
 
   public var warnings: [ComposeFinding] { variables.warnings.distinct(by: \.message) }
 
-  /// The variables of the process and of `.env`, once a file is loaded.
+  /// The environment variables of the process and, once a file has been loaded, those from `.env`.
   public var environment: [String: String] { variables.values }
 
   public mutating func load() throws(ComposeFinding) -> ComposeField {
@@ -49,7 +49,8 @@ public struct ProjectLoader {
     return document
   }
 
-  /// Returns the project's name as written, which needs no variables to be set.
+  /// Returns the project's name as the user wrote it. This works even if required variables are not
+  /// set.
   public mutating func projectName() throws(ComposeFinding) -> String {
     if let name { return name }
     return try locateProject().name
@@ -66,7 +67,8 @@ public struct ProjectLoader {
       let document = try load()
       return try DeclaredNames(document, profiles: profiles)
     } catch {
-      // A project can be removed although a required variable or an env_file is missing.
+      // Fall back to the unresolved files, so that a project can be removed even if a required
+      // variable or an `env_file` is missing.
       var documents: [ComposeField] = []
       for path in try locateProject().paths { documents.append(try parse(path)) }
       return DeclaredNames(unresolved: documents)

@@ -8,7 +8,7 @@ public struct ComposePort: Hashable, Sendable {
   public let published: Int?
   /// The host address, or nil for all addresses.
   public let hostAddress: String?
-  /// `TCP`, `UDP` or `SCTP`.
+  /// The protocol: `TCP`, `UDP` or `SCTP`.
   public let transport: String
   /// The Swarm publish mode: `ingress` or `host`.
   public let mode: String?
@@ -24,7 +24,7 @@ public struct ComposePort: Hashable, Sendable {
     guard ["TCP", "UDP", "SCTP"].contains(transport) else {
       throw field.error("the protocol must be tcp, udp or sctp")
     }
-    // A node port would be open at all addresses.
+    // Without a host port, a node port would be used, which cannot be restricted to one address.
     if published == nil, let hostAddress {
       throw field.unsupportedError(
         "host IP \(hostAddress) without a host port; specify the host port or remove the IP")

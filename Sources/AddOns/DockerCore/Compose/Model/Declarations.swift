@@ -3,7 +3,7 @@ import JSON
 /// The names of the services and volumes that a project's files declare for active profiles.
 public struct DeclaredNames: Sendable {
   public let services: [String]
-  /// External volumes are not included.
+  /// The names of the declared volumes, excluding external ones.
   private(set) var volumes: [String] = []
 
   public init(_ document: ComposeField, profiles: [String]) throws(ComposeFinding) {

@@ -18,13 +18,14 @@ public struct FileMount: Sendable {
     target = ComposePath.resolve(
       try field["target"]?.text() ?? source, in: isSecret ? "/run/secrets" : "/")
     isExternal = try definition["external"]?.boolean() ?? false
-    // The file's owner cannot be changed, so it must be readable by the requested owner.
+    // The file's owner cannot be set, so if an owner is requested, the file is made readable by all
+    // users.
     let hasOwner = field["uid"] != nil || field["gid"] != nil
     mode = (try field["mode"]?.fileMode() ?? 0o444) | (hasOwner ? 0o444 : 0)
   }
 }
 
-/// Names the Secret or the ConfigMap that holds one file.
+/// A reference to the Secret or ConfigMap that holds one file.
 public struct FileObjectReference: Hashable, Sendable {
   public let isSecret: Bool
   public let name: String

@@ -13,7 +13,8 @@ public struct Mount: Sendable {
   var deviceAccess: String?
   /// Whether a new volume is initialized with the image's files at the target path.
   var copiesImage = false
-  /// The number of replicas whose directories in the volume already have the image's files.
+  /// The number of replicas whose directories in the volume have already been initialized with the
+  /// image's files.
   var seededReplicas = 0
 
   public enum Source: Hashable, Sendable {
@@ -31,14 +32,15 @@ public struct Mount: Sendable {
 
 /// Storage that outlives a container. It becomes a PersistentVolumeClaim.
 public struct ComposeVolume: Hashable, Sendable {
-  /// The name as written.
+  /// The volume's name in the Compose file.
   let name: String
   let location: String
   public var isExternal = false
-  /// The service of an anonymous volume. `down` deletes the volume with it.
+  /// The service that owns this volume if it is anonymous. `down` deletes the volume together with
+  /// the service.
   var owner: String?
-  /// Each replica of the owner mounts its own directory of the claim: `0`, `1` and so on. Other
-  /// services mount `0`.
+  /// Whether each replica of the owning service mounts its own directory of the claim: `0`, `1` and
+  /// so on. Other services mount `0`.
   var hasReplicaDirectories = false
   var labels: [String: String] = [:]
 

@@ -26,8 +26,7 @@ extension Project {
     return all.distinct(by: \.self)
   }
 
-  /// The findings for settings that a multi-node stack supports, but a single-host project does
-  /// not.
+  /// The findings for settings that Swarm stacks support, but single-host Compose projects do not.
   public var swarmOnlyFindings: [ComposeFinding] {
     let keys = ["mode", "placement", "update_config", "rollback_config", "endpoint_mode", "labels"]
     var all: [ComposeFinding] = []
@@ -55,7 +54,7 @@ extension Project {
     return all.distinct(by: \.self)
   }
 
-  /// The findings for behavior that `up` provides, but generated manifests do not.
+  /// The findings for features that work with `compose up`, but not in generated manifests.
   public var manifestFindings: [ComposeFinding] {
     services.flatMap { service in
       let field = service.field
@@ -77,7 +76,8 @@ extension Project {
   private func nameCollisions(in section: String) -> [ComposeFinding] {
     var seen: [String: (key: String, dockerName: String)] = [:]
     return (document[section]?.members ?? []).compactMap { entry in
-      // Such a volume is a bind mount or a tmpfs, and has no claim.
+      // A volume with driver options is a bind mount or a tmpfs, so it has no claim whose name
+      // could collide.
       if section == "volumes", entry["driver_opts"]?.members.isEmpty == false { return nil }
       let explicit = section == "networks" ? nil : entry["name"]?.json.string
       let name = explicit ?? entry.name

@@ -118,8 +118,8 @@ public struct Project: Sendable {
       ?? services.first { hostNames(of: $0).contains { KubernetesNames.serviceName(forHost: $0) == label } }
   }
 
-  /// Returns whether the service runs to completion. By default, Docker does not restart
-  /// containers.
+  /// Returns whether the service runs to completion as a Job. This is the default, because Docker
+  /// does not restart containers by default.
   public func isJob(_ service: Service) -> Bool {
     hasDependentAwaitingCompletion(of: service) || service.restart != .always && !service.keepsDeployment
   }

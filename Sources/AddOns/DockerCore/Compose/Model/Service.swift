@@ -28,7 +28,8 @@ public struct Service: Sendable {
   public var runtimeClass: String? { settings.pod.runtimeClassName }
   /// The image's settings, or nil if they are not known or not applied.
   var imageReport: InspectedImageSettings?
-  /// Whether the service keeps the Deployment that an earlier release chose for it.
+  /// Whether the service stays a Deployment instead of becoming a Job, because an earlier Keelson
+  /// release created it as a Deployment.
   var keepsDeployment = false
   /// Whether the container's program starts only when a client attaches.
   public var awaitsAttach = false
@@ -68,7 +69,7 @@ public struct Service: Sendable {
     return KubernetesNames.shortChecksum(own.json.text())
   }
 
-  /// The keys that work only if all services run on one node.
+  /// The service's fields that work only if all services run on one node.
   public var singleNodeFields: [ComposeField] {
     namespaces.dependencies.map(\.field) + (addresses?.own.map(\.field) ?? [])
   }
@@ -160,7 +161,8 @@ public struct Service: Sendable {
       findings += addresses?.findings ?? []
       return
     }
-    // A container that joins another one's network must never use its own pod's, as for a VPN.
+    // A container that joins another container's network namespace, such as that of a VPN, must
+    // never use its own pod's network.
     if !namespaces.ofHost.contains(.network) { networks = [] }
     for sysctl in field["sysctls"]?.members ?? []
     where namespaces.owners[.network] != nil && sysctl.name.hasPrefix(bytes: "net.") {

@@ -62,7 +62,8 @@ struct ServicePodSettings {
     pod.hostNetwork = ofHost.contains(.network)
     pod.hostPID = ofHost.contains(.pid)
     pod.hostIPC = ofHost.contains(.ipc)
-    // The sandbox's first process then reaps orphans, and the command is no longer process 1.
+    // With a shared PID namespace, the pod's init process reaps orphaned processes, and the command
+    // does not run as PID 1.
     if try service["init"]?.boolean() == true, !pod.hostPID { pod.shareProcessNamespace = true }
   }
 
@@ -128,8 +129,8 @@ struct ServicePodSettings {
     ])
   }
 
-  /// Kubernetes accepts only numeric IDs. Names are resolved by the node, which has the image's
-  /// accounts.
+  /// Returns the security context for a `user` setting. Kubernetes accepts only numeric IDs, so the
+  /// node resolves names from the image's user database.
   private mutating func parseUserIDs(_ written: String) -> JSONObject {
     var context = JSONObject()
     for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(byte: ":")) {

@@ -7,7 +7,7 @@ struct SharedNamespaces {
   typealias Kind = ContainerControl.Namespace
 
   private(set) var ofHost: Set<Kind> = []
-  /// The service that owns each joined namespace.
+  /// For each namespace that this service joins, the name of the service that owns it.
   private(set) var owners: [Kind: String] = [:]
   /// Whether another service joins a namespace of this one.
   private(set) var isJoined = false
@@ -27,7 +27,7 @@ struct SharedNamespaces {
       guard let field = service[kind.key], !Self.ownModes.contains(try field.text()) else {
         continue
       }
-      // `Project` reports a cycle.
+      // The length limit ends a cycle, which `Project` reports as an error.
       let chain = Array(sequence(first: service) { referencedService(of: $0[kind.key]) }.prefix(32))
       if chain.count > 1 {
         dependencies.append(ServiceDependency(service: chain[1].name, field: field, restarts: true))
@@ -56,6 +56,6 @@ struct SharedNamespaces {
 }
 
 extension ContainerControl.Namespace {
-  /// The key in a Compose service.
+  /// The key that configures this namespace in a Compose service.
   var key: String { self == .network ? "network_mode" : rawValue }
 }

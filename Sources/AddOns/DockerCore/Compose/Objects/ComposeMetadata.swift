@@ -17,7 +17,8 @@ public enum ComposeMetadata {
   static let healthSeconds = "compose.keelson.dev/health-seconds"
   /// The annotation of a workload with its required dependencies, as a JSON object.
   static let dependencies = "compose.keelson.dev/depends-on"
-  /// The annotation of a workload with the services that it restarts with, separated by spaces.
+  /// The annotation of a workload that lists, separated by spaces, the services whose restart also
+  /// restarts this workload.
   static let restartsWith = "compose.keelson.dev/restarts-with"
   /// The annotation of a workload with its service's `configurationDigest`.
   static let configuration = "compose.keelson.dev/configuration"
@@ -25,9 +26,11 @@ public enum ComposeMetadata {
   public static let sharing = "keelson.dev/allow-pod-sharing"
   /// The annotation of a pod that decides which replica is removed first.
   static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
-  /// The label of the pod that keeps a stopped service's files. It names the service.
+  /// The label of a placeholder pod, which preserves a stopped service's container files. Its value
+  /// is the service's name.
   static let placeholder = "compose.keelson.dev/placeholder"
-  /// The annotation of that pod with a copy of the workload, while a command replaces the workload.
+  /// The annotation of a placeholder pod that holds a copy of the workload while a command replaces
+  /// the workload.
   static let savedWorkload = "compose.keelson.dev/saved-workload"
   /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.
   static let restarts = "compose.keelson.dev/restarts"
@@ -46,10 +49,10 @@ public enum ComposeMetadata {
   /// The annotation of a pod with a digest of its secrets and configs.
   static let files = "compose.keelson.dev/files"
 
-  /// The label of the members of a network that several projects can use.
+  /// Returns the label for the pods on a network that several projects can use.
   static func sharedNetworkLabel(_ name: String) -> String {
     let label = KubernetesNames.dnsLabel(name)
-    // Docker distinguishes `a_b` from `a-b`.
+    // Use the original name if it is a valid key, because Docker distinguishes `a_b` from `a-b`.
     let key = KubernetesNames.isAnnotationKey(name) && !name.contains("/") ? name : label
     return "shared-network.compose.keelson.dev/" + key
   }

@@ -2,11 +2,12 @@ import Base
 public import JSON
 import Objects
 
-/// The node that acts as Docker's single host.
+/// The node on which all containers of a project run, as they would on a single Docker host.
 public struct HostNode: Hashable, Sendable {
   public let name: String
   public let address: String?
-  /// Whether the node keeps container files, and has private subnets and shared namespaces.
+  /// Whether the node's version supports preserved container files, private subnets and shared
+  /// Linux namespaces.
   public let supportsContainerOptions: Bool
 
   public init(_ node: JSONValue) {

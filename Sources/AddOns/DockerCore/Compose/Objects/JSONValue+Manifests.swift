@@ -1,7 +1,8 @@
 public import JSON
 import KubeClientCore
 
-// Absent values are written as null, and `omittingEmpty` omits them.
+// Helpers for building manifests. They represent absent values as null, which `omittingEmpty`
+// removes.
 extension JSONValue {
   public static func trueOrNull(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
@@ -29,8 +30,9 @@ extension JSONValue {
 }
 
 extension JSONValue {
-  /// Returns a copy of a service's pod spec that exits immediately. It has the service's settings,
-  /// so that admission treats both alike, but none of its mounts, ports or resource requests.
+  /// Returns a copy of a service's pod spec whose container exits immediately. It keeps the
+  /// service's settings, so that admission control treats both pods alike, but has none of the
+  /// service's mounts, ports or resource requests.
   func helperPodSpec(container changes: JSONValue) -> JSONValue {
     let container = (at("containers")[0] ?? [:]).merging([
       "command": ["true"], "args": .null, "ports": .null, "volumeMounts": .null,
@@ -43,7 +45,8 @@ extension JSONValue {
     ])
   }
 
-  /// The object name of the service that owns this object. They are removed together.
+  /// The object name of the Compose service that owns this object. The object is removed together
+  /// with that service.
   var owningService: String? {
     label(ComposeMetadata.service) ?? label(ComposeMetadata.placeholder)
   }

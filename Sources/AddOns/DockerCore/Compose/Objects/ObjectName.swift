@@ -10,8 +10,8 @@ public enum KubernetesNames {
     return label.count <= 63 ? label : "\(label.prefix(54))-\(shortChecksum(name))"
   }
 
-  /// Returns the Service for which the cluster's name server resolves a host name, if one can
-  /// exist.
+  /// Returns the name of the Service that the cluster DNS resolves a host name to, or nil if no
+  /// Service can have that name.
   static func serviceName(forHost name: String) -> String? {
     let plain = name.lowercased().replacing(bytes: "_", with: "-")
     if dnsLabel(name) == plain { return plain }

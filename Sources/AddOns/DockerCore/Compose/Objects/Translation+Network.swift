@@ -64,7 +64,8 @@ extension ProjectTranslation {
     }
     let own = networkPolicyPeer(ComposeMetadata.networkLabel(network.name))
     guard network.isExternal, let name = network.sharedName else { return [own] }
-    // A network without a name of its own is called PROJECT_NETWORK.
+    // Docker names a network without an explicit name `PROJECT_NETWORK`, so try each underscore as
+    // the separator.
     let words = name.split(byte: "_")
     let ofProjects = words.indices.dropFirst().map { index in
       let project = KubernetesNames.dnsLabel(words[..<index].joined(separator: "_"))

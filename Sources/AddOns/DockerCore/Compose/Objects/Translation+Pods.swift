@@ -24,7 +24,8 @@ extension ProjectTranslation {
       "nodeSelector": nodeSelector,
       // Variables such as DB_PORT=tcp://... would confuse programs that were written for Docker.
       "enableServiceLinks": false,
-      // The token would be mounted in /run/secrets, among the service's own secrets.
+      // The service account token would be mounted in /run/secrets, among the service's own
+      // secrets.
       "automountServiceAccountToken": false,
     ]
     return [
@@ -43,7 +44,8 @@ extension ProjectTranslation {
 
   private func container(of service: Service, mounts: [JSONValue]) -> JSONValue {
     var (command, arguments) = (service.entrypoint ?? [], service.command ?? [])
-    // An empty entrypoint clears the image's, which an empty `command` of Kubernetes does not.
+    // In Docker, an empty entrypoint clears the image's entrypoint. An empty Kubernetes `command`
+    // does not, so the arguments become the command.
     if service.entrypoint == [] || service.entrypoint == [""] {
       (command, arguments) = (arguments, [])
     }
@@ -57,7 +59,8 @@ extension ProjectTranslation {
     return .omittingEmpty(fields, and: service.settings.container.json)
   }
 
-  /// Returns the label that numbers the service's pods, if they are numbered.
+  /// Returns the label that holds the index of each of the service's pods, or nil if the pods are
+  /// not indexed.
   func indexLabel(of service: Service) -> String? {
     if project.isJob(service) {
       return service.replicas > 1 ? "batch.kubernetes.io/job-completion-index" : nil
@@ -65,8 +68,9 @@ extension ProjectTranslation {
     return service.isIndexed ? "apps.kubernetes.io/pod-index" : nil
   }
 
-  /// Returns the workload with the settings that `exec`, `run` and `stop` need. They are not
-  /// part of its version, so that they do not replace the containers of an earlier release.
+  /// Returns the workload with the settings that `exec`, `run` and `stop` need. These settings do
+  /// not affect the workload's version label, so that adding them does not replace containers that
+  /// an earlier Keelson release started.
   public func workloadWithControlSettings(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
     let container = workload.at("spec", "template", "spec", "containers")[0] ?? [:]

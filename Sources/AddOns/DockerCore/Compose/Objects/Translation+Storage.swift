@@ -37,8 +37,8 @@ extension ProjectTranslation {
     }
   }
 
-  /// Returns a pod that copies the image's files at the mounts' targets into their volumes, where
-  /// these are empty. Docker does that, and Kubernetes does not.
+  /// Returns a pod that initializes empty volumes with the image's files at their mount paths.
+  /// Docker does this automatically, but Kubernetes does not.
   ///
   /// It is a separate pod, because an init container would prevent an image without a shell from
   /// ever starting.
@@ -59,7 +59,8 @@ extension ProjectTranslation {
       let replicas = service.isMountedPerReplica(mount) ? mount.seededReplicas..<service.replicas : 0..<1
       let directories = volume.hasReplicaDirectories ? replicas.map { "\(root)/\($0)" } : [root]
       pairs += directories.flatMap { [Self.escapingVariables(mount.target), $0] }
-      // This pod mounts the entire claim.
+      // The pod that initializes the volume mounts the entire claim, not the directory of one
+      // replica.
       volume.hasReplicaDirectories = false
       seeder.mounts.append(Mount(source: .volume(volume), target: root))
     }

@@ -10,7 +10,7 @@ public struct ProjectTranslation: Sendable {
   /// The node for all pods. It has the files of bind mounts and publishes the ports.
   public var node: HostNode?
   public var volumeSize = "10Gi"
-  /// Whether new local volumes can grow beyond that size, as Docker's do.
+  /// Whether new local volumes can grow beyond `volumeSize`, as Docker's volumes can.
   public var hasUnlimitedVolumes = false
   /// The affinity of the pods that initialize volumes. A volume is created on the node where that
   /// pod runs.
@@ -52,7 +52,8 @@ public struct ProjectTranslation: Sendable {
     let isJob = project.isJob(service)
     let template = podTemplate(of: service)
     let spec = isJob ? jobSpec(of: service, template) : longRunningWorkloadSpec(of: service, template)
-    // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
+    // The version covers only the pod template of a Deployment, which can be scaled without
+    // replacing its pods. It covers the whole spec of a Job, which cannot be changed.
     let version = KubernetesNames.shortChecksum((isJob ? spec : template).text())
     let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
@@ -64,7 +65,7 @@ public struct ProjectTranslation: Sendable {
       ["metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]]], to: workload)
   }
 
-  /// Records what `start` and `stop` need, so that they work without the Compose file.
+  /// Returns the annotations that let `start` and `stop` work without the Compose file.
   private func annotations(of service: Service) -> [String: String] {
     var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
     { $1 }
@@ -99,8 +100,8 @@ public struct ProjectTranslation: Sendable {
   }
 
   private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
-    // Each counted retry gets its own pod, because a failed Job deletes a restarting pod and its
-    // log.
+    // With a retry limit, each retry gets a new pod, because a Job that fails would delete a
+    // restarting pod and its log.
     let restarts: JSONValue = [
       "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
     ]

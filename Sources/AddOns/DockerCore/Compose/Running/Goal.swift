@@ -2,7 +2,7 @@ public import JSON
 import KubeClientCore
 import Objects
 
-/// A state of a service that a command waits for.
+/// A service state that a command waits for, such as started, healthy or completed.
 public struct ServiceWaitTarget: Sendable {
   /// The service's object name.
   public let service: String
@@ -12,7 +12,7 @@ public struct ServiceWaitTarget: Sendable {
 
   public enum Progress: Hashable, Sendable {
     case waiting(String)
-    /// The wait is over. The text describes the service's state.
+    /// The service has reached the goal. The text describes the service's state.
     case reached(String)
     case failed(String)
 
@@ -23,7 +23,7 @@ public struct ServiceWaitTarget: Sendable {
     }
   }
 
-  /// Only pods of this version of the workload count.
+  /// Creates a goal that considers only the pods of this version of the workload.
   public init(_ condition: ServiceDependency.Condition, of service: Service, workload: JSONValue) {
     (self.service, self.condition, self.workload, replicas) = (
       service.objectName, condition, workload, service.replicas
@@ -98,7 +98,8 @@ public struct ServiceWaitTarget: Sendable {
 
   private func isMetByContainer(_ container: Container) -> Bool {
     switch condition {
-    // A Deployment retains the pods that a node shutdown has terminated.
+    // Ignore finished pods of a Deployment, which retains the pods that a node shutdown has
+    // terminated.
     case .started:
       container.hasRun && !container.isSuspended
         && !(container.isFinished && spec.replicas != nil)

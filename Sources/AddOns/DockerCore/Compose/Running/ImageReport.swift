@@ -3,7 +3,8 @@ public import JSON
 import KubeClientCore
 import Objects
 
-/// The settings of an image that a node reports for an inspection pod.
+/// The settings of an image, as a node reports them in the status of a short-lived pod that runs
+/// the image.
 public struct InspectedImageSettings: Sendable {
   /// The `VOLUME` paths.
   let volumes: [String]

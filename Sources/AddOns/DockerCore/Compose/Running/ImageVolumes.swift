@@ -32,8 +32,8 @@ public struct ImageVolumes: Sendable {
     }
   }
 
-  /// One service for each image that must be inspected. The image of a container that keeps running
-  /// cannot have changed.
+  /// Returns one service for each image that must be inspected. Services whose containers keep
+  /// running are skipped, because their image cannot have changed.
   public func servicesToInspect() throws(ComposeFinding) -> [Service] {
     var services: [Service] = []
     for service in translation.project.services where service.replicas > 0 {
@@ -58,13 +58,14 @@ public struct ImageVolumes: Sendable {
       ["spec": translation.podTemplate(of: service).at("spec").helperPodSpec(container: container)])
   }
 
-  /// Adds the mounts to the services. `inspected` has the reports by image.
+  /// Adds the images' volumes to the services. `inspected` has a report for each image name.
   public mutating func addMounts(_ inspected: [String: InspectedImageSettings]) throws(ComposeFinding) {
     for (index, service) in translation.project.services.enumerated() {
       let recorded = InspectedImageSettings(workload: workload(of: service))
       var report = inspected[service.image ?? ""] ?? recorded
       var mounted = try applyingImageSettings(report, in: service)
-      // Earlier releases ignored the image's check. Adding it is no reason to replace a container.
+      // Earlier releases ignored the image's health check. Do not replace a running container only
+      // to add that check.
       report?.healthCheck = .null
       let unchecked = try applyingImageSettings(report, in: service)
       if recorded?.healthCheck.isNull != false, !keepsRunning(mounted), keepsRunning(unchecked) {
@@ -121,7 +122,8 @@ public struct ImageVolumes: Sendable {
       ))
   }
 
-  /// `report` is nil if the image's settings are unknown.
+  /// Returns the service with its image's volumes and health check added. `report` is nil if the
+  /// image's settings are unknown.
   private func applyingImageSettings(_ report: InspectedImageSettings?, in service: Service) throws(ComposeFinding)
     -> Service
   {
@@ -145,7 +147,8 @@ public struct ImageVolumes: Sendable {
     }
     for (index, mount) in mounted.mounts.enumerated() {
       guard var volume = mount.volume, volume.owner != nil else { continue }
-      // A claim from an older release, or from a manifest, has its data at the root.
+      // A claim from an older release or from a manifest has its data in the root directory, not in
+      // a directory for each replica.
       let claim = inventory.objects[inventory.claimAddress(of: volume)]
       volume.hasReplicaDirectories =
         claim.map { $0.annotation(ComposeMetadata.replicaDirectories) != nil } ?? true

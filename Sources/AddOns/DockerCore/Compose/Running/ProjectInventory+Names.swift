@@ -2,8 +2,9 @@ import Base
 public import JSON
 public import KubeClientCore
 
-// Names such as `a_b` and `a-b` map to the same object. Claims and workloads record the names as
-// written, so that one is never used or deleted in place of the other.
+// Detects name collisions. Names such as `a_b` and `a-b` map to the same object, so claims and
+// workloads record their original names, which keeps one from being used or deleted in place of the
+// other.
 extension ProjectInventory {
   /// Returns the name of another project that has objects in this namespace.
   public func conflictingProjectName(otherThan givenName: String) -> String? {
@@ -35,7 +36,8 @@ extension ProjectInventory {
     }
   }
 
-  /// Returns the merge patches that record the names on claims of an older release.
+  /// Returns the merge patches that add the original volume names to claims that an older release
+  /// created.
   public func namePatches(for translation: ProjectTranslation) -> [(ObjectAddress, JSONValue)] {
     translation.volumes.filter { !$0.isExternal }.compactMap { volume in
       guard let found = objects[claimAddress(of: volume)], found.annotation(ComposeMetadata.name) == nil

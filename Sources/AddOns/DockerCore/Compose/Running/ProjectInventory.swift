@@ -9,7 +9,7 @@ public struct ProjectInventory: Sendable {
   /// The workloads among `objects` that an interrupted command deleted and did not create again.
   private(set) var deleted: Set<ObjectAddress> = []
 
-  /// Objects are deleted in the order of these kinds.
+  /// The kinds of a project's objects, in the order in which they are deleted.
   private static let kinds = [
     ("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"),
     ("v1", "Pod"), ("v1", "Service"),
@@ -109,7 +109,8 @@ public struct ProjectInventory: Sendable {
       guard services.contains(service) else { return false }
       guard let new = desired[address] else { return true }
       guard Self.workloadKinds.contains(address.kind) else { return false }
-      // Its pods may still be terminating.
+      // Delete the workload again after an interrupted command, because its pods may still be
+      // terminating.
       if deleted.contains(address) { return true }
       let own = containers[service] ?? []
       if recreating || found.annotation(ComposeMetadata.outdated) != nil

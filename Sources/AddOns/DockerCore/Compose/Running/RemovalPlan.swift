@@ -2,14 +2,14 @@ import Base
 import JSON
 public import KubeClientCore
 
-/// The objects that `compose down` deletes. Other files may have started services and volumes in
-/// the same project, so the project's label alone does not select them.
+/// The objects that `compose down` deletes. The project's label alone does not determine them,
+/// because other Compose files may have started services and volumes in the same project.
 public struct RemovalPlan: Sendable {
   public private(set) var removals: [ObjectAddress]
   /// Messages about the objects that are kept.
   public private(set) var messages: [String] = []
 
-  /// Plans the removal of single services, given by their object names. Named volumes stay.
+  /// Plans the removal of individual services, given by their object names. Named volumes are kept.
   public init(
     services: [String], in inventory: ProjectInventory, withAnonymousVolumes: Bool = false
   ) {
@@ -73,14 +73,16 @@ public struct RemovalPlan: Sendable {
 }
 
 extension JSONValue {
-  /// Returns true if the object was created for one of the names, or if `names` is nil.
+  /// Returns true if the object was created for a service or volume in `names`, or if `names` is
+  /// nil.
   fileprivate func hasOriginalName(in names: [String]?) -> Bool {
     guard let names else { return true }
     if let written = annotation(ComposeMetadata.name) { return names.contains(exactly: written) }
     return names.contains { KubernetesNames.dnsLabel($0) == name }
   }
 
-  /// The service of an anonymous volume's claim. Older releases recorded it only in the name.
+  /// The service that owns this claim, if it is an anonymous volume. Older releases recorded the
+  /// service only in the claim's name.
   fileprivate var anonymousVolumeOwner: String? {
     label(ComposeMetadata.anonymous).map {
       $0.isEmpty ? String(name.split(atLast: "-")?.before ?? "") : $0

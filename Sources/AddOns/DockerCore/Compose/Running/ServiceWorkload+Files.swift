@@ -2,8 +2,8 @@ public import JSON
 public import KubeClientCore
 import Objects
 
-/// The files that containers write outside of volumes. The node keeps them under a random name
-/// while any pod refers to that name.
+/// Manages the files that containers write outside of volumes. The node stores these files under a
+/// random name, and keeps them while any pod refers to that name.
 extension ServiceWorkload {
   private var filesName: String? {
     object.at("spec", "template").annotation(ContainerControl.keepFilesAnnotation)
@@ -15,7 +15,8 @@ extension ServiceWorkload {
       && containers.allSatisfy { $0.spec.resources.limits["ephemeral-storage"] == nil }
   }
 
-  /// Returns the name of the files, or nil if Docker would recreate the containers.
+  /// Returns the name under which the node stores the containers' files, or nil if Docker would
+  /// recreate the containers.
   public func retainedFilesName(keptFor service: Service, in translation: ProjectTranslation) -> String? {
     let image = AnyKind.Workload(value: object).spec.template.spec.containers.first?.image
     guard image == translation.image(of: service),
@@ -26,7 +27,8 @@ extension ServiceWorkload {
     return filesName
   }
 
-  /// Returns the writes that make a Deployment remove the added replicas first, as Docker does.
+  /// Returns the writes that set a deletion cost on the current pods before a scale-up, so that a
+  /// later scale-down removes the added replicas first, as Docker does.
   public func scaleDownOrderWrites(to count: Int) -> [APIWrite] {
     guard address.kind == "Deployment", count > replicas else { return [] }
     let cost = JSONValue.string(String(Int(Int32.max) - replicas))
@@ -37,13 +39,14 @@ extension ServiceWorkload {
     }
   }
 
-  /// Returns true if scaling down may remove other replicas than those that were added last.
+  /// Returns true if scaling down may remove replicas other than the most recently added ones.
   public func mayRemoveOlderReplicas(scalingTo count: Int) -> Bool {
     guard address.kind == "Deployment", count > 0, count < replicas else { return false }
     return containers.count { $0.deletionCost ?? 0 >= Int(Int32.max) - count } != count
   }
 
-  /// The address of a completed pod that refers to the files while the service is stopped.
+  /// The address of the placeholder pod: a completed pod that refers to the containers' files, so
+  /// that the node keeps them while the service is stopped.
   public var placeholderAddress: ObjectAddress {
     ObjectAddress("v1", "Pod", namespace: address.namespace, name: address.name + "-stopped")
   }
@@ -54,7 +57,7 @@ extension ServiceWorkload {
     let labels = [
       ComposeMetadata.project: object.namespace, ComposeMetadata.placeholder: address.name,
     ]
-    // The pod must stay on the node, even if that is cordoned or unreachable.
+    // The pod must stay on the node, even if the node is cordoned or unreachable.
     let placement: JSONValue = [
       "nodeName": object.at("spec", "template", "spec", "nodeSelector", "kubernetes.io/hostname"),
       "tolerations": [["operator": "Exists"]],
@@ -69,8 +72,9 @@ extension ServiceWorkload {
     ])
   }
 
-  /// The placeholder pod with a copy of the workload, which represents the stopped service after
-  /// the workload is deleted. Only the workload records which configuration the files belong to.
+  /// The placeholder pod with a copy of the workload in an annotation. The copy represents the
+  /// stopped service after the workload is deleted, because only the workload records which
+  /// configuration the files belong to.
   public var placeholderWithCopy: JSONValue? {
     let copy = manifest.merging(stopWrite(after: containers + stoppedContainers).body)
     return placeholder?.merging([

@@ -10,7 +10,8 @@ public struct ServiceWorkload: Sendable {
   /// The containers of the existing pods, by name.
   public let containers: [Container]
   let object: JSONValue
-  /// Whether only a copy exists, because a command was interrupted while it replaced the workload.
+  /// Whether the workload was deleted by an interrupted command, so that only its saved copy
+  /// exists.
   let isDeleted: Bool
 
   /// The service's name as written.
@@ -21,13 +22,14 @@ public struct ServiceWorkload: Sendable {
     !stopRecord.isNull
       && (object.at("spec", "replicas") == 0 || object.at("spec", "suspend") == true)
   }
-  /// Whether a container runs or is going to.
+  /// Whether a container is running or will be started.
   public var isActive: Bool {
     guard isJob else { return !isStopped && replicas > 0 }
     return !isStopped && (containers.contains { !$0.isFinished } || !hasJobEnded)
   }
 
-  /// A Job's conditions follow its pods with a delay, and outlast them.
+  /// Whether the Job has completed or failed. Both its conditions and its pods are checked, because
+  /// the conditions are updated with a delay, but remain after the pods are deleted.
   private var hasJobEnded: Bool {
     ["Complete", "Failed"].contains { BatchV1.Job(value: object).status.conditions.isTrue($0) }
       || ServiceWaitTarget(.completed, of: self).progress(containers).isFinal
@@ -42,7 +44,8 @@ public struct ServiceWorkload: Sendable {
     Int(AnyKind.Workload(value: object).spec.template.spec.terminationGracePeriodSeconds ?? 10)
   }
 
-  /// The conditions that the service waits for, by the object names of the other services.
+  /// The conditions that the service waits for before it starts, by the object name of each
+  /// dependency.
   public var dependencies: [String: ServiceDependency.Condition] {
     (JSONValue(annotation: object.annotation(ComposeMetadata.dependencies)).object?.strings ?? [:])
       .compactMapValues(ServiceDependency.Condition.init)
@@ -78,13 +81,14 @@ public struct ServiceWorkload: Sendable {
         + "run `keelson compose up -d` to check")
   }
 
-  /// Whether some replicas run, and others have exited. A Job cannot start only those again.
+  /// Whether the workload is a Job with both running and exited replicas. A Job cannot restart only
+  /// the exited ones.
   public var hasExitedReplica: Bool {
     isJob && containers.contains(where: \.isFinished)
       && (1..<max(replicas, 1)).contains(containers.count { !$0.isFinished })
   }
 
-  /// Throws if `start` and `up` leave a replica exited.
+  /// Throws if the service has an exited replica that `start` and `up` cannot restart.
   public func checkNoExitedReplica() throws(ComposeFinding) {
     guard hasExitedReplica else { return }
     throw ComposeFinding(
@@ -113,7 +117,8 @@ public struct ServiceWorkload: Sendable {
       ])
   }
 
-  /// Whether `startWrite` creates the workload, which must be deleted first. A Job runs only once.
+  /// Whether the workload must be deleted before `startWrite` creates it again, as for a Job, which
+  /// runs only once.
   public var startsByReplacement: Bool { isJob || isDeleted || isStuck }
 
   /// Whether no container runs, because one has failed to start or its pod is missing. The node or
@@ -181,8 +186,8 @@ public struct ServiceWorkload: Sendable {
     return .patch(address, ["metadata": ["annotations": [ComposeMetadata.outdated: "true"]]])
   }
 
-  /// Returns the workloads that must restart, because a command has restarted or replaced one of
-  /// their dependencies but not them.
+  /// Returns the workloads that still need a restart because a command has restarted or replaced
+  /// one of their dependencies.
   public static func dependentsToRestart(before: [Self], after: [Self], includingExited: Bool)
     -> [Self]
   {
@@ -216,7 +221,8 @@ public struct ServiceWorkload: Sendable {
     while !rest.isEmpty {
       let names = Set(rest.map(\.address.name))
       let parts = Dictionary(grouping: rest) { names.isDisjoint(with: $0.dependencies.keys) }
-      // Services that were started from different files can form a cycle.
+      // Services that were started from different Compose files can form a dependency cycle. The
+      // remaining services then form the last group.
       guard let ready = parts[true] else { return groups + [rest] }
       groups.append(ready)
       rest = parts[false] ?? []

@@ -1,10 +1,10 @@
 import JSON
 public import KubeClientCore
 
-/// Publishes ports on every node.
+/// Publishes ports on every node, like Docker Swarm's routing mesh.
 ///
-/// A port in the node port range, or without a number, becomes a node port. Any other port belongs
-/// to a Service whose external IPs are the nodes' addresses.
+/// A port that is in the node port range or has no published number becomes a node port. Any other
+/// port is exposed by a Service whose external IPs are the nodes' addresses.
 public struct RoutingMesh {
   private let state: SwarmState
 
@@ -38,7 +38,7 @@ public struct RoutingMesh {
     }
   }
 
-  /// Returns the Services for the ports, whose pods have these labels.
+  /// Returns the Services that publish the ports and select the pods with these labels.
   func services(for ports: [ComposePort], of spec: SwarmServiceSpec, labels: JSONValue)
     throws(SwarmError)
     -> [JSONValue]

@@ -32,14 +32,16 @@ public struct ServicePlan: Sendable {
       }
       guard old.isGlobal == desired.isGlobal else { throw SwarmError.modeChange(service: old.name) }
       if desired.replicas.isNull, !old.isGlobal { spec.replicas = old.replicas }
-      // A stack file does not record `--force`, and must not cause the tasks to be replaced again.
+      // Keep the count of `--force` updates. A stack file does not record it, and resetting it
+      // would replace the tasks again.
       if !isRollback { spec.forcedCount = max(desired.forcedCount, old.forcedCount) }
     }
     supportingObjects = try spec.selectSecretAndConfigCopies(in: state)
     translation = ProjectTranslation(try spec.singleServiceProject())
     deploy = try DeploySettings(translation.project.services[0])
     if !spec.isGlobal { spec.replicas = .integer(service.replicas) }
-    // Tasks can wait for a node, but new volumes must be initialized before the command exits.
+    // Fail if a service with volumes fits on no node. Tasks can wait for a node, but new volumes
+    // must be initialized before the command exits.
     if existing == nil, service.replicas > 0, !translation.claims.isEmpty,
       !deploy.placement.isSatisfiable(among: state.nodes)
     {
@@ -68,7 +70,7 @@ public struct ServicePlan: Sendable {
       guard let address = ObjectAddress(of: old) else { continue }
       let new = objects.first { ObjectAddress(of: $0) == address }
       if spec.owns(old) {
-        // A Service cannot gain or lose its cluster IP.
+        // Recreate the Service, because an existing Service cannot gain or lose its cluster IP.
         if new?.isHeadless != old.isHeadless { obsolete.append(address) }
       } else if case .some = new {
         throw .exists(noun: "hostname", name: address.name)
@@ -144,8 +146,8 @@ public struct ServicePlan: Sendable {
 }
 
 extension SwarmServiceSpec {
-  /// Reuses the existing copies of secrets and configs that the spec names. Returns new copies for
-  /// the rest.
+  /// Selects the per-namespace copies of the secrets and configs that the spec uses. Reuses
+  /// existing copies, and returns the copies that must be created.
   fileprivate mutating func selectSecretAndConfigCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
     let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(
       \.name)

@@ -8,7 +8,7 @@ public struct SwarmState: Sendable {
   public var files: [SwarmSecretOrConfig] = []
   /// All Kubernetes Services, because any of them may use a port.
   public var networkServices: [JSONValue] = []
-  /// The network policies of services, and the copies of secrets and configs.
+  /// The network policies of Swarm services, and the per-namespace copies of secrets and configs.
   public var supportingObjects: [JSONValue] = []
 
   public init() {}
@@ -64,7 +64,8 @@ public struct SwarmState: Sendable {
     ]
   }
 
-  /// Returns the copies of a secret or config, and then itself. Fails if a service uses it.
+  /// Returns the addresses of a secret's or config's copies, followed by the address of the
+  /// original. Throws if a service uses it.
   public func objectAddresses(ofUnused file: SwarmSecretOrConfig) throws(SwarmError) -> [ObjectAddress] {
     let users = services.filter { $0.spec.fileNames(file.kind).contains(file.name) }
     guard users.isEmpty else {

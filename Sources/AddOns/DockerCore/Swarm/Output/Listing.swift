@@ -31,7 +31,8 @@ public struct DockerTable: Sendable {
     }
   }
 
-  /// The format is `table`, `json`, a Go template for each row, or `table` and such a template.
+  /// Formats the rows. `format` is `table`, `json`, a Go template for each row, or `table` followed
+  /// by such a template.
   public func lines(format: String) throws -> [String] {
     let lines = try renderTemplate(format)
     if let row = rows.first, lines.contains(where: { $0.contains("<no value>") }) {

@@ -54,8 +54,8 @@ public struct SwarmSecretOrConfig: SwarmResource {
       "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: object.name)
   }
 
-  /// Returns a copy for a namespace. Its name contains the original's revision, because a digest
-  /// would help to guess a secret.
+  /// Returns a copy for a namespace. The copy's name contains the original's resource version
+  /// instead of a digest, which would help an attacker to guess a secret.
   func copy(in namespace: String) -> JSONValue {
     let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
     var copy = ObjectAddress(
@@ -85,7 +85,7 @@ public struct SwarmSecretOrConfig: SwarmResource {
     ]
   }
 
-  /// The content of a secret is never shown.
+  /// The output of `inspect`, which never includes the content of a secret.
   public var inspection: JSONValue {
     let data = kind == .config ? object[at: kind.contentPath] : .null
     return inspectOutput(with: [

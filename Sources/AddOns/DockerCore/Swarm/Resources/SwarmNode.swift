@@ -19,8 +19,8 @@ public struct SwarmNode: SwarmResource {
   static let controlLabel = "node-role.kubernetes.io/control-plane"
   static let nameLabel = "kubernetes.io/hostname"
 
-  /// Control plane nodes are the managers. If there is none, as after `keelson up`, the first node
-  /// is the manager.
+  /// Converts Nodes to swarm nodes. Control plane nodes are the managers. If there is none, as
+  /// after `keelson up`, the first node is the manager.
   public static func makeNodes(_ objects: [JSONValue]) -> [SwarmNode] {
     let controls = objects.filter { $0.objectLabels[controlLabel] != nil }
     let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.name)
@@ -110,7 +110,8 @@ public struct SwarmNode: SwarmResource {
 }
 
 extension [SwarmNode] {
-  /// Finds a node. `self` is the one with this host's name, or else the first manager.
+  /// Finds a node by name or ID. The reference `self` means the node with this host's name, or else
+  /// the first manager.
   public func find(_ reference: String, onHost host: String) throws(SwarmError) -> SwarmNode {
     let own = first { $0.name == host } ?? first(where: \.isManager)
     if reference == "self", let own { return own }

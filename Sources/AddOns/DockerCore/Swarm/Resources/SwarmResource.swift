@@ -28,7 +28,7 @@ extension SwarmResource {
     return writes.max().map(JSONValue.string) ?? createdAt
   }
 
-  /// Puts the fields that `inspect` shows of every resource before the given ones.
+  /// Returns the output of `inspect`: the fields that all resources have, followed by `fields`.
   func inspectOutput(with fields: JSONValue) -> JSONValue {
     let head: JSONValue = [
       "ID": .string(id),
@@ -60,7 +60,8 @@ extension Array where Element: SwarmResource {
     return only
   }
 
-  /// Applies `--filter KEY=VALUE`. All labels must match, and one value of each other key.
+  /// Applies `--filter KEY=VALUE`. A resource must match all `label` filters, and at least one
+  /// filter for each other key.
   public func filtered(by filters: [String]) throws(SwarmError) -> [Element] {
     let keys = ["id", "name", "label", "node.label"] + Element.filters.keys.sorted()
     var expected: [String: [String]] = [:]

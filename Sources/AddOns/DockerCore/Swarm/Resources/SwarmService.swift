@@ -12,7 +12,8 @@ public struct SwarmService: SwarmResource {
   /// Whether the cluster has restored the template from before the last update.
   let isReverted: Bool
 
-  /// The published ports are looked up in `networkServices`, which are Kubernetes' Services.
+  /// Reads a service from its workload. The published ports are looked up in `networkServices`,
+  /// which are Kubernetes Services.
   public init(_ workload: JSONValue, networkServices: [JSONValue] = []) throws(SwarmError) {
     let record = workload.record
     guard let written = SwarmServiceSpec(record: record[at: "spec"]) else {
@@ -23,7 +24,7 @@ public struct SwarmService: SwarmResource {
     (spec, previous) = (written, SwarmServiceSpec(record: record[at: "previous"]))
     isReverted = Self.version(of: workload) != record[at: "template"].plainText
     if isReverted, let previous { (spec, self.previous) = (previous, written) }
-    // kubectl or an autoscaler may have changed the number.
+    // Use the workload's replica count, because kubectl or an autoscaler may have changed it.
     if !spec.isGlobal { spec.replicas = workload[at: "spec.replicas"] }
   }
 

@@ -8,8 +8,8 @@ public struct SwarmTask: SwarmResource {
   public let name: String
   public let labels: [String: String]
 
-  /// Returns a service's tasks. Pods have no slots, so those of a replicated service are numbered
-  /// by age, with terminating pods last.
+  /// Returns a service's tasks. Pods have no equivalent of Swarm's slot numbers, so the pods of a
+  /// replicated service are numbered by age, with terminating pods last.
   public static func tasks(of service: SwarmService, among pods: [JSONValue]) -> [SwarmTask] {
     func sortKey(_ pod: JSONValue) -> (String, String, String) {
       let metadata = pod[at: "metadata"]
@@ -38,7 +38,8 @@ public struct SwarmTask: SwarmResource {
   var isTerminating: Bool { !object[at: "metadata.deletionTimestamp"].isNull }
   var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
 
-  /// The reason why the container could not start or has exited, until it is ready again.
+  /// The reason why the container could not start or has exited. It is nil once the container is
+  /// ready again.
   var failure: String? {
     if isReady || isTerminating { return nil }
     let ends = [container[at: "state.terminated"], container[at: "lastState.terminated"]]

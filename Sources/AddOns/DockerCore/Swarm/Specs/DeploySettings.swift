@@ -5,8 +5,8 @@ struct DeploySettings {
   let placement: SwarmPlacement
   let update: UpdatePolicy
   let rollback: UpdatePolicy
-  /// Whether the service has a virtual IP. It forwards only declared ports, so the file must
-  /// request it.
+  /// Whether the service has a virtual IP. A virtual IP forwards only declared ports, so it is used
+  /// only if the file requests it.
   let hasVirtualIP: Bool
   private(set) var findings: [ComposeFinding] = []
 

@@ -10,7 +10,8 @@ struct ServiceOption {
 
   enum ValueKind: Equatable {
     case text, boolean
-    /// `create` repeats such a flag, and `update` has it with `-add` and `-rm`.
+    /// A flag that can be repeated in `service create`. `service update` has it with the suffixes
+    /// `-add` and `-rm`.
     case collection(RepeatedFlagSyntax)
   }
 

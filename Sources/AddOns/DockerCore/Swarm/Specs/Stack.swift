@@ -15,8 +15,8 @@ public struct Stack: Sendable {
     "build", "container_name", "depends_on", "links", "restart", "volumes_from",
   ]
 
-  /// `contents` has the data of the secrets and configs that are not external. Without
-  /// `resolvesImages`, a node does not pull images that it already has.
+  /// Reads a stack from a project. `contents` has the data of the secrets and configs that are not
+  /// external. If `resolvesImages` is false, a node does not pull images that it already has.
   public init(
     _ name: String, project: Project, contents: [FileObjectReference: Bytes], resolvesImages: Bool = true
   ) throws {
@@ -49,8 +49,8 @@ public struct Stack: Sendable {
     if specs.isEmpty { throw project.document.error("a stack must define at least one service") }
   }
 
-  /// Returns the service's entries with their swarm-wide names, and adds the non-external ones to
-  /// `files`.
+  /// Returns the service's `secrets` or `configs` entries with their swarm-wide names, and adds the
+  /// non-external ones to `files`.
   private mutating func registerFileMounts(
     _ kind: SwarmSecretOrConfig.Kind, of service: Service, contents: [FileObjectReference: Bytes]
   ) throws -> [JSONValue] {

@@ -3,7 +3,8 @@ import JSON
 import KubeClientCore
 
 extension SwarmServiceSpec {
-  /// Declares the flags that describe a service, as `create` or as `update` spells them.
+  /// Declares the flags that describe a service, in the form that `service create` or `service
+  /// update` uses.
   public static func declareFlags(in flags: inout FlagSet, forUpdate: Bool) {
     if forUpdate {
       flags.declare("image", .text, help: "new container image")
@@ -47,7 +48,7 @@ extension SwarmServiceSpec {
     }
   }
 
-  /// Applies the given flags, and returns the findings about the result.
+  /// Applies the given flags, and returns the warnings and errors for the resulting spec.
   public mutating func apply(_ values: FlagValues, environment: [String: String])
     throws(ComposeFinding)
     -> [ComposeFinding]

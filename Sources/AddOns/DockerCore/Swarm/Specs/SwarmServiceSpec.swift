@@ -13,7 +13,8 @@ public struct SwarmServiceSpec: Hashable, Sendable {
   var settings: JSONValue = [:]
   /// The stack's `networks` and `volumes`.
   var definitions: JSONValue = [:]
-  /// The names of the copies that pods mount, by section and by the name of the secret or config.
+  /// The names of the per-namespace copies of secrets and configs that pods mount, by section and
+  /// by original name.
   var copies: JSONValue = [:]
   /// The number of updates with `--force`.
   public var forcedCount = 0
@@ -75,8 +76,9 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     return project
   }
 
-  /// The names that the service shares with others in its namespace, by noun. The volumes and
-  /// networks of a stack are checked in its file.
+  /// The stack, volume and network names that must not collide with others in the namespace, each
+  /// with its resource type for messages. The volumes and networks of a stack are checked in its
+  /// file instead.
   var sharedNames: [(noun: String, name: String)] {
     if let stack { return [("stack", stack)] }
     let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }

@@ -97,7 +97,8 @@ extension MarathonCall {
 }
 
 extension JSONValue {
-  /// The version to roll back to, if an update contains only a version and optionally an ID.
+  /// The version to roll back to, if this update contains only a version and optionally an ID;
+  /// otherwise nil.
   var rollbackVersion: String? {
     replacing(["id": .null]).object?.count == 1 ? self["version"]?.string : nil
   }

@@ -4,7 +4,8 @@ import JSON
 import KubeClientCore
 
 extension MarathonCall {
-  /// Turns a draft into a deployment. With a `location`, the response is 201 Created.
+  /// Creates a Marathon deployment from the edited app tree in `draft`. If `location` is set, the
+  /// response is 201 Created.
   func deploy(
     _ draft: AppTreeDraft, creating location: String? = nil, killing tasks: [AppTask] = [],
     undoing undone: Deployment? = nil

@@ -65,7 +65,8 @@ extension MarathonCall {
     return try deploy(draft)
   }
 
-  /// The id in the body may repeat the one in the path, or name a group below it.
+  /// Returns the ID of the group that a request refers to. The ID in the body may repeat the one in
+  /// the path, or name a group below it.
   private func groupID(of body: JSONValue, at base: PathID) throws(MarathonError) -> PathID {
     guard let id = body["id"] else { return base }
     if let text = id.string, [PathID(text), PathID(text, in: base.parent)].contains(base) {

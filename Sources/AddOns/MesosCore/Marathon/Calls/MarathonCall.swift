@@ -47,7 +47,7 @@ struct MarathonCall {
   private var info: JSONValue {
     let port = request.authority.split(byte: ":").last.flatMap { Int($0) }
     return [
-      // Clients choose the form of their requests by this version.
+      // Clients use this version to choose the format of their requests.
       "name": "marathon", "version": "1.5.0", "buildref": .string("keelson-\(ProductVersion.text)"),
       "elected": true, "leader": .string(request.authority), "frameworkId": "keelson",
       "marathon_config": ["framework_name": "marathon", "ha": false, "features": ["secrets"]],
@@ -81,7 +81,8 @@ struct MarathonRoute {
 
   init(_ segments: [String], verbs: [String]) throws(MarathonError) {
     var segments = segments
-    // Versions and task IDs contain a dot or a colon. `/shop/tasks/mail` is an app.
+    // The last segment is an argument only if it contains a dot or a colon, as versions and task
+    // IDs do. For example, `/shop/tasks/mail` is an app ID.
     if segments.dropLast().last.map(verbs.contains) == true,
       segments.last?.contains(where: ".:".contains) == true
     {

@@ -7,7 +7,8 @@ struct MarathonLabelSelector {
 
   private struct LabelRequirement {
     let key: String
-    /// The label must exist. Its value must be one of these or, with `isNegated`, none of them.
+    /// The values to compare with. The label must exist, and its value must be one of these or, if
+    /// `isNegated` is set, none of them.
     var values: [String] = []
     var isNegated = true
   }

@@ -9,7 +9,7 @@ public struct DeploymentRequester: Equatable, Sendable {
   let method: String
   let path: String
 
-  /// `path` must be percent-decoded.
+  /// Creates a caller. `path` must already be percent-decoded.
   public init(user: String = "", address: String = "", method: String = "", path: String = "") {
     self.user = user
     self.address = address
@@ -36,7 +36,8 @@ public struct MarathonRequest: Sendable {
   /// Reads a Boolean query parameter, ignoring case because the Python client sends `True`.
   func booleanParameter(_ name: String) -> Bool? { query[name].map { $0.lowercased() == "true" } }
 
-  /// `embed=apps.tasks`, `app.tasks` and `group.apps.tasks` all give `tasks`.
+  /// The last components of the `embed` parameters. For example, `apps.tasks`, `app.tasks` and
+  /// `group.apps.tasks` all become `tasks`.
   var embedded: Set<String> {
     Set(query.values(of: "embed").compactMap { $0.split(byte: ".").last.map(String.init) })
   }

@@ -44,9 +44,11 @@ struct AppDefinition: Equatable {
     try app.throwIfInvalid()
   }
 
-  /// Returns `upgradeStrategy` as the strategy of a Deployment, rounded as Marathon rounds.
+  /// The Deployment strategy that corresponds to `upgradeStrategy`, with the same rounding as in
+  /// Marathon.
   var strategy: JSONValue {
-    // Two tasks must never have the same data open.
+    // An app with persistent volumes is recreated, because two tasks must never use the same data
+    // at the same time.
     guard !hasClaims else { return ["type": "Recreate"] }
     let unavailable = instances - Int((Double(instances) * minimumHealthCapacity).rounded(.up))
     let surge = max(Int(Double(instances) * maximumOverCapacity), unavailable == 0 ? 1 : 0)

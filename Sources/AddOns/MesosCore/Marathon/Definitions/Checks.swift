@@ -31,7 +31,8 @@ struct AppProbes: Equatable {
         "failureThreshold": .integer(min(failures, Int(Int32.max))),
       ])
     }
-    // The grace period ends with the first success, which matches the behavior of a startup probe.
+    // Marathon's grace period ends with the first successful check, which matches the behavior of a
+    // startup probe.
     let startup = probe(every: 1, failures: failures == 0 ? .max : grace + interval * failures)
     graceSeconds = grace
     probes = [

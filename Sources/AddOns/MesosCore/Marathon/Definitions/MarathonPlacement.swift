@@ -19,7 +19,8 @@ struct MarathonPlacement: Equatable {
     for constraint in constraints.elements { readConstraint(constraint) }
   }
 
-  /// Returns the pod spec fields. `peers` are the labels of the pods that the constraints count.
+  /// Returns the pod spec fields for the constraints. `peers` are the labels that select the pods
+  /// to which the constraints apply.
   func podFields(peers: JSONValue) -> JSONValue {
     func podAffinityTerm(_ label: String) -> JSONValue {
       ["topologyKey": .string(label), "labelSelector": ["matchLabels": peers]]

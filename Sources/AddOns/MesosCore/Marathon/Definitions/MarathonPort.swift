@@ -2,10 +2,10 @@ import Base
 import JSON
 import KubeClientCore
 
-/// A port of an app. Each task has an address of its own, so all tasks use the same number.
+/// A port of an app. Each task has its own IP address, so all tasks use the same port number.
 struct MarathonPort: Equatable {
   let name: String?
-  /// `TCP`, `UDP` or both.
+  /// The protocols: `TCP`, `UDP` or both.
   let protocols: [String]
   let service: Int
   let container: Int
@@ -56,8 +56,8 @@ struct ServicePortAllocator {
 
   init(used: [Int]) { self.used = Set(used) }
 
-  /// Assigns a number to each service port that has none. A port keeps the previous number at its
-  /// index, so that resubmitting a definition changes nothing.
+  /// Assigns a number to each service port that has none. A port keeps the number that the port at
+  /// the same index had before, so that resubmitting a definition changes nothing.
   mutating func assignPorts(in app: JSONValue, old: [MarathonPort]) -> JSONValue {
     if let container = app["container"], !container.arrayMember("portMappings").isEmpty {
       let mappings = assignPorts("servicePort", in: container.arrayMember("portMappings"), old: old)

@@ -46,11 +46,11 @@ struct MarathonVolume: Equatable {
   {
     if let name = app.secretName(volume["secret"]) { return .secret(name: name) }
     let path = volume["external"].isGiven ? "" : volume["hostPath"].required.text ?? ""
-    // A relative path is in the sandbox, where it may be a persistent volume.
+    // A relative path names a persistent volume, or else a directory in the sandbox.
     return path.hasPrefix(bytes: "/") ? .host(path: path) : persistent[path] ?? .sandbox(path: path)
   }
 
-  /// Volumes of the same source have the same name in the pod.
+  /// The volume's name in the pod. Volumes with the same source have the same name.
   var name: String {
     switch source {
     case .host(let path): "host-\(path.digest)"
@@ -92,7 +92,8 @@ struct MarathonVolume: Equatable {
 }
 
 extension MarathonField {
-  /// Looks a reference up in this app's `secrets`. The source `/db/key` is the Secret `db-key`.
+  /// Returns the name of the Secret that a reference to this app's `secrets` resolves to. The
+  /// source `/db/key` is the Secret `db-key`.
   func secretName(_ reference: MarathonField) -> String? {
     guard let name = reference.text else { return nil }
     guard let source = value["secrets"]?[name]?["source"]?.string else {

@@ -2,7 +2,8 @@ import Base
 import JSON
 import KubeClientCore
 
-/// The part of an app's definition that its tasks depend on. They are replaced when it changes.
+/// The part of an app's definition that its tasks depend on. The tasks are replaced when this part
+/// changes.
 struct TaskTemplate: Equatable {
   /// The image, or nil for the add-on's default image.
   let image: String?

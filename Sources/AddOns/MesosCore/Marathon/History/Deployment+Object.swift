@@ -2,11 +2,13 @@ import Base
 import JSON
 import KubeClientCore
 
-/// A deployment is stored as one MarathonDeployment, so a change is atomic.
+/// Stores a Marathon deployment as a single MarathonDeployment object, so that each change is
+/// atomic.
 extension Deployment {
   var address: ObjectAddress { FollowedCollection.history.address(of: id) }
 
-  /// The write that creates the object. It fails if another deployment has already used the number.
+  /// The write that creates the object. It fails if another deployment has already used the same
+  /// sequence number.
   var createWrite: APIWrite {
     let apps = apps.sorted { $0.key < $1.key }.map { id, app -> JSONValue in
       [

@@ -70,7 +70,8 @@ struct Deployment: Equatable {
 }
 
 extension Deployment {
-  /// Plans a draft: removed apps stop first, and every other app follows its dependencies.
+  /// Creates the deployment for the changes in `draft`. Removed apps stop first, and every other
+  /// app is deployed after its dependencies.
   init(number: Int, of draft: AppTreeDraft) throws(MarathonError) {
     self.init(number: number, version: draft.version)
     apps = Self.changes(from: draft.original.apps, to: draft.tree.apps)

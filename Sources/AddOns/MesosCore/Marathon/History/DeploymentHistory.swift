@@ -1,13 +1,13 @@
 import Base
 
-/// The deployments in order. They are the complete state: the tree at any version results from
-/// applying their changes up to that version.
+/// The Marathon deployments in order. They are the complete state: the apps and groups at any
+/// version result from applying the deployments up to that version.
 struct DeploymentHistory {
   let deployments: [Deployment]
   let running: [Deployment]
   let tree: AppTree
-  /// The number of deployments that are older than the retention limit. Some between them may have
-  /// been deleted.
+  /// The number of stored deployments that are older than the retention limit. Other deployments
+  /// from the same period may have been deleted.
   private let oldCount: Int
 
   init(_ stored: [Deployment] = [], limit: Int = MarathonLimits.deploymentsRetained) {
@@ -26,14 +26,14 @@ struct DeploymentHistory {
 
   var nextNumber: Int { (deployments.last?.number ?? 0) + 1 }
 
-  /// Starts a draft of the next version, which is later than the last even if the clock was set
-  /// back.
+  /// Starts a draft of the next version. Its timestamp is later than that of the last version, even
+  /// if the clock was set back.
   func draft(at now: WallTime) -> AppTreeDraft {
     let earliest = WallTime(milliseconds: (deployments.last?.version.milliseconds ?? 0) + 1)
     return AppTreeDraft(from: tree, version: max(now, earliest))
   }
 
-  /// Returns the history as it was when the deployment of this number was the last.
+  /// Returns the history up to and including the deployment with this number.
   func historyUpToDeployment(_ number: Int) -> DeploymentHistory {
     DeploymentHistory(deployments.filter { $0.number <= number })
   }
@@ -51,10 +51,12 @@ struct DeploymentHistory {
     return app
   }
 
-  /// Returns the versions in which something in each group has changed, the newest first.
+  /// Returns, for each group, the versions in which the group or its contents changed, newest
+  /// first.
   func groupVersions() -> [PathID: [WallTime]] {
     var versions: [PathID: [WallTime]] = [:]
-    // The old deployments count as one, since the trees between them are no longer known.
+    // Deployments older than the retention limit count as one version, because the states between
+    // them are no longer known.
     let horizon = deployments.prefix(oldCount).last?.version
     for deployment in deployments.reversed() {
       let version = max(deployment.version, horizon ?? deployment.version)
@@ -90,7 +92,8 @@ struct DeploymentHistory {
     var needed: Set<Int> = []
     var latest: [PathID: Int] = [:]
     for deployment in old {
-      // A removal is needed only while an earlier deployment contains the removed item.
+      // A deployment that removes an app or group must be kept only while an earlier deployment
+      // still contains that app or group.
       for (id, value) in changes(deployment) where value != nil || latest[id] != nil {
         let earlier = latest.updateValue(deployment.number, forKey: id)
         if let earlier, deployment.phase == .running { needed.insert(earlier) }

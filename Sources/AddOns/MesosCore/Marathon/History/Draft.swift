@@ -3,7 +3,7 @@ import HTTP
 import JSON
 import KubeClientCore
 
-/// The next version of the tree, while a request edits it.
+/// The next version of the tree of apps and groups, while a request edits it.
 struct AppTreeDraft {
   let original: AppTree
   let version: WallTime
@@ -40,8 +40,8 @@ struct AppTreeDraft {
     try insert(App(definition: tree.app(id).definition, version: version, taskVersion: version))
   }
 
-  /// Inserts an app into the tree. Restoring an earlier version keeps its tasks that are still
-  /// running.
+  /// Inserts an app into the tree. If the app is restored from an earlier version, the tasks of
+  /// that version that are still running are kept.
   mutating func insert(_ app: App) throws(MarathonError) {
     if tree.groups[app.id] != nil {
       guard app.id != .root, tree.apps(within: app.id).isEmpty else {

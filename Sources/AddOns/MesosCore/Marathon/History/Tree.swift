@@ -46,7 +46,7 @@ struct AppTree: Equatable {
   func dependencyRanks() throws(MarathonError) -> [PathID: Int] {
     var ranks: [PathID: Int] = [:]
     var trail: [PathID] = []
-    // A group has the highest rank among its apps.
+    // The rank of a group is the highest rank among its apps.
     func computeRank(_ id: PathID) throws(MarathonError) -> Int {
       if let rank = ranks[id] { return rank }
       if let start = trail.firstIndex(of: id) {

@@ -25,7 +25,8 @@ struct AppTask {
   var id: String { app.taskPrefix + pod.name }
   var address: ObjectAddress { FollowedCollection.taskPods.address(of: pod.name) }
   var node: String? { CoreV1.Pod(value: pod).spec.nodeName.nonEmpty }
-  /// The pod's IP address, because clients combine a task's host with its ports.
+  /// The task's host. It is the pod's IP address, because clients combine a task's host with its
+  /// ports.
   var host: String? { status.podIP.nonEmpty }
   var stagedAt: WallTime? { CoreV1.Pod(value: pod).metadata.creationTimestamp }
   var startedAt: WallTime? { container.state.running?.startedAt }
@@ -41,7 +42,8 @@ struct AppTask {
     (pod.annotation(AppWorkload.MetadataKey.ports) ?? "").split(byte: ",").compactMap { Int($0) }
   }
 
-  /// Returns nil without a health check, and while its failures do not count yet.
+  /// Returns whether the task is healthy. Returns nil if the app has no health check, or while
+  /// failures are ignored during the grace period.
   func isHealthy(by checks: AppProbes?, now: WallTime) -> Bool? {
     guard let checks, let grace = checks.graceSeconds, state == .running, let startedAt else {
       return nil
@@ -96,7 +98,8 @@ struct AppTask {
 
   private var waiting: CoreV1.ContainerStateWaiting { container.state.waiting ?? .empty }
 
-  /// The status of the task's container, or of the fetcher if that has failed.
+  /// The status of the task's container, or of the init container that fetches artifacts if that
+  /// has failed.
   private var container: CoreV1.ContainerStatus {
     if status.conditions["Initialized"]?.status == "False",
       let fetcher = status.initContainerStatuses.first, fetcher.state.waiting != nil

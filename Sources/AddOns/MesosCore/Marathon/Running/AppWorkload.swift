@@ -32,7 +32,8 @@ struct AppWorkload {
     }
   }
 
-  /// `defaultImage` fetches artifacts, and runs an app that names no image.
+  /// Creates the objects for an app. `defaultImage` is used to fetch artifacts, and to run an app
+  /// that specifies no image.
   init(_ app: App, defaultImage: String) {
     self.app = app
     for volume in distinctVolumes {
@@ -86,7 +87,8 @@ struct AppWorkload {
   // MARK: - Pod template
 
   private func podTemplate(defaultImage: String) -> JSONValue {
-    // Constraints count only the tasks of one version. Otherwise UNIQUE would block an upgrade.
+    // Placement constraints apply only among the tasks of one version. Otherwise UNIQUE would block
+    // an upgrade.
     let labels = selector.replacing([MetadataKey.version: .optionalString(app.taskVersion.milliseconds)])
     let ports = task.ports.map { "\($0.container)" }.joined(separator: ",")
     let sandbox: JSONValue = ["name": "sandbox", "emptyDir": [:]]

@@ -26,7 +26,8 @@ public struct MarathonEvent: Sendable {
   }
 }
 
-/// Events are the differences between two reports, so they also cover changes made with kubectl.
+/// Derives events from the differences between two reports, so that events also cover changes made
+/// with kubectl.
 extension MarathonJSONRenderer {
   func events(since old: MarathonJSONRenderer) -> [MarathonEvent] {
     let running = Dictionary(old.view.history.running.map { ($0.number, $0) }) { $1 }
@@ -101,8 +102,8 @@ extension Deployment {
       ? [MarathonEvent(type, ["plan": plan, "currentStep": stepsJSON[index]])] : []
   }
 
-  /// The deployment plan. It has only the IDs of the two trees, which keeps events small. Older
-  /// clients fail without them.
+  /// The deployment plan for events. Its `original` and `target` groups have no contents, which
+  /// keeps events small. They cannot be omitted, because older clients fail without them.
   private var plan: JSONValue {
     [
       "id": .string(id), "version": .marathonTimestamp(version), "steps": .array(stepsJSON),

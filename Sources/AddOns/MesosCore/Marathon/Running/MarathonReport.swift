@@ -118,7 +118,7 @@ struct MarathonJSONRenderer {
   }
 
   private func statistics(of app: App, _ tasks: [AppTask]) -> JSONValue {
-    // A pod's timestamps have a resolution of one second.
+    // Round down to seconds, which is the resolution of a pod's timestamps.
     let scaled = WallTime(milliseconds: app.version.milliseconds / 1000 * 1000)
     return [
       "totalSummary": statistics(of: tasks),

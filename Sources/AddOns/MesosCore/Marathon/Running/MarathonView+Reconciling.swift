@@ -7,7 +7,7 @@ extension MarathonView {
   func reconcile() -> ReconcileResult {
     var step = ReconcileResult()
     guard corruption == nil else { return step }
-    // An app is not changed until its step is reached.
+    // An app is not changed until its deployment reaches the step that contains it.
     let waiting = Set(
       history.running.flatMap { $0.steps.dropFirst($0.stepsDone + 1).joined().map(\.app) })
     let writes = writesByApp().filter { !waiting.contains($0.key) }
@@ -42,8 +42,8 @@ extension MarathonView {
         writes[id, default: []].append(.delete(address))
       }
     }
-    // A ReplicaSet deletes unready pods before the selected ones, which may therefore survive the
-    // scale-down.
+    // Delete the tasks that the user asked to kill. They may survive the scale-down, because a
+    // ReplicaSet deletes unready pods first.
     for name in history.running.flatMap(\.kills) {
       guard let task = cache.object(of: .taskPods, named: name).flatMap(AppTask.init),
         task.state != .killing, hasScaledDown(task.app)

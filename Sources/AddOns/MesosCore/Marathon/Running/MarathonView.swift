@@ -12,8 +12,8 @@ struct MarathonView {
   private(set) var history = DeploymentHistory()
   private(set) var workloads: [PathID: AppWorkload] = [:]
   private(set) var tasks: [PathID: [AppTask]] = [:]
-  /// An error message about a deployment that cannot be decoded. The tree is incorrect without it,
-  /// so nothing is changed.
+  /// The error message if a stored deployment cannot be decoded. While it is set, nothing is
+  /// changed, because the app tree would be incorrect.
   private(set) var corruption: String?
   /// The decoded deployments, by name and resource version.
   private var parsed: [String: Deployment] = [:]

@@ -10,15 +10,16 @@ struct OfferAllocator {
   struct Candidate {
     let id: String
     var allocated = Resources.zero
-    /// The resources that the framework has declined, by node. It gets another offer only if more
-    /// are free.
+    /// The resources that the framework has declined, by node. The framework gets another offer for
+    /// a node only if more resources are free there.
     var declined: [String: Resources] = [:]
-    /// Whether the framework let its last offer expire. Idle frameworks come last, because two of
-    /// them with low shares would otherwise alternate forever.
+    /// Whether the framework let its last offer expire. Such frameworks get offers last, because
+    /// two of them with low shares would otherwise receive all offers in turn.
     var isIdle = false
   }
 
-  /// Returns the framework that gets the offer, or nil if it is too small or all have declined it.
+  /// Returns the framework that is offered these resources, or nil if they are too small for an
+  /// offer or all frameworks have declined them.
   mutating func chooseFramework(_ free: Resources, on node: String) -> String? {
     guard free.covers(OfferLimits.offerMin) else { return nil }
     let eligible = candidates.indices.filter { candidates[$0].declined[node]?.covers(free) != true }

@@ -7,8 +7,8 @@ struct FreeNodeCapacity {
   private(set) var free: Resources
   private var podsLeft: Int64
   private var offered = Resources.zero
-  /// Whether a reservation is being deleted. Offers wait for its capacity, or they would become
-  /// ever smaller.
+  /// Whether a reservation pod on the node is being deleted. New offers wait until its capacity is
+  /// free, because offers would otherwise become smaller and smaller.
   private var isReleasing = false
 
   /// Returns the nodes whose free capacity may be offered now, sorted by name.
@@ -48,8 +48,9 @@ struct FreeNodeCapacity {
     podsLeft -= 1
   }
 
-  /// Whether a new offer could delay a waiting pod that fits on the node without its offers.
-  /// Once they have all ended, the scheduler binds the pod before any newer reservation.
+  /// Whether a new offer could delay a pending pod that would fit on the node if the node had no
+  /// offers. Once all offers on the node have ended, the scheduler binds the pod before any newer
+  /// reservation pod.
   private func wouldDelay(_ pod: ObservedPod, now: WallTime) -> Bool {
     let isOlder = pod.endOfCreationSecond.map { $0 <= now } ?? true
     return (offered != .zero || !isOlder) && (free + offered).covers(pod.requests)

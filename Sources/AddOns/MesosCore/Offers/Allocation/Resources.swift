@@ -19,7 +19,8 @@ struct Resources: Hashable, AdditiveArithmetic {
 
   func covers(_ other: Resources) -> Bool { combined(other, by: max) == self }
 
-  /// Returns the largest fraction that these amounts are of any resource of the pool.
+  /// Returns the dominant share: the largest fraction of any resource of `pool` that these amounts
+  /// represent.
   func dominantShare(of pool: Resources) -> Double {
     let parts = [
       (cpuMilli, pool.cpuMilli), (memoryBytes, pool.memoryBytes), (diskBytes, pool.diskBytes),

@@ -1,6 +1,6 @@
 import JSON
 
-/// A framework is recorded as the data of a ConfigMap.
+/// Converts a framework's properties to and from the data of the ConfigMap that stores them.
 extension FrameworkInfo {
   /// Returns nil if the data has another version or is invalid.
   init?(recordData data: JSONValue) {

@@ -77,7 +77,8 @@ struct FrameworkManifests {
     return JSONMergePatch.apply(spec, to: shared)
   }
 
-  /// Kubernetes expands `$(NAME)` and `$$` in commands and variables, and Mesos does not.
+  /// Escapes a string, because Kubernetes expands `$(NAME)` and `$$` in commands and variables, and
+  /// Mesos does not.
   private func escapingVariables(_ text: String) -> JSONValue {
     .string(text.unicodeScalars.map { $0 == "$" ? "$$" : String($0) }.joined())
   }

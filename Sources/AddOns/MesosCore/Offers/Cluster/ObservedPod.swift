@@ -3,7 +3,8 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// A pod as the add-on sees it: a reservation, a task or an ordinary pod.
+/// A pod that the add-on watches: a pod that reserves capacity for an offer, the pod of a task, or
+/// an ordinary pod.
 struct ObservedPod {
   let meta: ObjectMeta
   let info: PodSummary
@@ -32,8 +33,8 @@ struct ObservedPod {
   /// Whether this is an ordinary pod that waits for the scheduler.
   var isWaiting: Bool { framework == nil && !isBound && !info.isGated }
 
-  /// The time from which a new pod is scheduled after this one. Creation times are whole seconds,
-  /// and the scheduler orders the pods of one second by name.
+  /// The time from which newly created pods are certain to be scheduled after this pod. Creation
+  /// times are whole seconds, and the scheduler orders pods with the same creation time by name.
   var endOfCreationSecond: WallTime? { meta.creationTime?.adding(seconds: 1) }
 
   /// The scheduler's message, if the pod is unschedulable.

@@ -3,15 +3,15 @@ import JSON
 import KubeClientCore
 import Objects
 
-/// The objects that one decision uses, each kind by name.
+/// The cluster objects that one reconciliation uses. The objects of each kind are indexed by name.
 struct OffersClusterSnapshot {
   private(set) var records: [String: FrameworkInfo] = [:]
   private(set) var reservations: [String: ObservedPod] = [:]
   private(set) var taskPods: [String: ObservedPod] = [:]
   /// The nodes that accept pods without tolerations.
   private(set) var openNodes: [String: (meta: ObjectMeta, facts: NodeSummary)] = [:]
-  /// The total resources of all nodes that are schedulable or have tasks. Shares are fractions of
-  /// it.
+  /// The total resources of all nodes that are schedulable or have tasks. The frameworks' shares
+  /// are fractions of this total.
   private(set) var pool = Resources.zero
   private let cache: ControllerCache
 

@@ -1,8 +1,8 @@
 import Base
 import Objects
 
-/// A framework's calls change only its in-memory state. The next decision applies the change to the
-/// cluster.
+/// Handles a framework's calls. They change only its in-memory state, which the next reconciliation
+/// applies to the cluster.
 extension Framework {
   mutating func perform(_ action: SchedulerCall.Action, now: WallTime) {
     switch action {
@@ -28,8 +28,8 @@ extension Framework {
     }
   }
 
-  /// Filters the resources for this framework for at least a second, so that other frameworks get
-  /// offers.
+  /// Declines an offer. The framework is not offered the same resources again for at least a
+  /// second, so that other frameworks get offers.
   mutating func decline(_ offer: Offer, seconds: Int64, now: WallTime) {
     filters[offer.node] = (offer.resources, now.adding(seconds: max(seconds, 1)))
   }

@@ -41,7 +41,8 @@ extension Framework {
     return nil
   }
 
-  /// Returns the writes for changes that a restart would lose, by object name.
+  /// Returns the writes that store the framework's in-memory changes in the cluster, by object
+  /// name.
   func pendingWrites(_ manifests: FrameworkManifests) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
     if manifests.cluster.records[id] != info { writes[id] = manifests.recordWrite(of: info) }
@@ -56,7 +57,8 @@ extension Framework {
   }
 
   /// Records that the API server created a task's pod or rejected it, for example because of a
-  /// quota. The pod is never created again, even if it is deleted before a decision has seen it.
+  /// quota. The pod is never created again, even if it is deleted before the controller has
+  /// observed it.
   mutating func recordLaunchResult(ofPod name: String, rejection: String?) {
     guard let task = tasks.values.first(where: { $0.podName == name && $0.launch != nil }) else {
       return

@@ -7,7 +7,7 @@ struct Framework {
   var info: FrameworkInfo
   var connection: Connection
   var random: PRNG
-  /// Whether the framework's record has been observed in the cluster.
+  /// Whether the ConfigMap that stores the framework has been observed in the cluster.
   var isRecorded = false
   var isSuppressed = false
   /// Whether the framework let an offer expire, and has not responded to any since.
@@ -16,7 +16,7 @@ struct Framework {
   var tasks: [String: MesosTask] = [:]
   /// The resources that the framework has declined, by node.
   var filters: [String: (resources: Resources, expiry: WallTime)] = [:]
-  /// The events to send at the end of the next decision.
+  /// The events to send at the end of the next reconciliation.
   var events: [SchedulerEvent] = []
 
   enum Connection {
@@ -45,7 +45,7 @@ struct Framework {
       declined: filters.mapValues(\.resources), isIdle: isIdle)
   }
 
-  /// The times at which the framework needs a decision, even without any other event.
+  /// The times at which the framework must be reconciled, even if nothing else happens.
   var dueTimes: [WallTime] {
     var times = offers.map(\.expiry) + filters.values.map(\.expiry)
     times += tasks.values.filter { $0.status.state == .staging }.map(\.placementDeadline)
@@ -56,7 +56,8 @@ struct Framework {
     }
   }
 
-  /// Starts a new stream, which inherits only the unacknowledged updates.
+  /// Starts a new event stream. Only the unacknowledged status updates are carried over from the
+  /// previous stream.
   mutating func connect(_ subscription: Subscription, now: WallTime) {
     disconnect(now: now)
     connection = .connected(subscription)
@@ -71,7 +72,8 @@ struct Framework {
     isIdle = false
   }
 
-  /// Returns the events that are to be sent now. None is sent before the framework is recorded.
+  /// Returns the events to send now. No event is sent before the framework is stored in the
+  /// cluster.
   mutating func dueEvents(now: WallTime) -> [SchedulerEvent] {
     guard var subscription, isRecorded else { return [] }
     for id in tasks.keys.sorted() {
@@ -81,8 +83,8 @@ struct Framework {
     subscription.heartbeatTime = now.adding(seconds: OfferLimits.heartbeatSeconds)
     connection = .connected(subscription)
     defer { events = [] }
-    // A client that reads by lines, such as `mesoshttp`, sees a record only when the next one
-    // starts.
+    // End with a heartbeat, because a client that reads by lines, such as `mesoshttp`, sees a
+    // record only when the next one starts.
     return events + [.heartbeat]
   }
 }

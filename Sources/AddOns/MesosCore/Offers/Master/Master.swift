@@ -11,8 +11,8 @@ public typealias CallID = UInt64
 /// The Mesos master as a state machine without I/O. Its inputs are calls and cluster objects, and
 /// its outputs are responses and writes.
 ///
-/// Frameworks and tasks are recovered from their objects in the first decision. Offers and filters
-/// are lost when the process exits, as in a Mesos master failover.
+/// Frameworks and tasks are recovered from their objects in the first reconciliation. Offers and
+/// filters are lost when the process exits, as in a Mesos master failover.
 public struct Master: Controller {
   public let collections: [FollowedCollection] = [.namespaces, .nodes, .pods, .records]
   var frameworks: [String: Framework] = [:]
@@ -31,7 +31,8 @@ public struct Master: Controller {
     case endStream(CallID)
   }
 
-  /// Names are generated from `seed`, so each process needs a different seed.
+  /// Creates a master. Each process must use a different `seed`, because object names are generated
+  /// from it.
   public init(defaultImage: String, seed: UInt64) {
     self.defaultImage = defaultImage
     random = PRNG(seed: seed)
@@ -59,7 +60,8 @@ public struct Master: Controller {
   }
 
   public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
-    // Any other failure may be transient, so the write is retried.
+    // Only success and these statuses are final. Any other failure may be transient, so the write
+    // is retried.
     guard failure == nil || [400, 403, 413, 422].contains(failure?.status) else { return }
     for id in frameworks.keys.sorted() {
       frameworks[id]?.recordLaunchResult(ofPod: subject, rejection: failure?.description)
@@ -77,7 +79,8 @@ public struct Master: Controller {
       guard let id = pod.framework, let task = MesosTask(recovering: pod, now: now) else {
         continue
       }
-      // An ID may have been reused while the pod of its first task still existed.
+      // Prefer the live pod, because a task ID may have been reused while the pod of the earlier
+      // task still existed.
       let isLeftOver = pod.info.isTerminal || pod.meta.isBeingDeleted
       if isLeftOver, frameworks[id]?.tasks[task.id] != nil { continue }
       frameworks[id]?.tasks[task.id] = task
@@ -99,7 +102,8 @@ public struct Master: Controller {
     frameworks[id] = framework
   }
 
-  /// Offers the free resources. Returns the times at which new pods stop blocking offers.
+  /// Creates offers for the free resources. Returns the times at which recently created pods stop
+  /// preventing offers.
   private mutating func createOffers(in cluster: OffersClusterSnapshot, now: WallTime) -> [WallTime] {
     let all = Array(frameworks.values)
     var allocator = OfferAllocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))

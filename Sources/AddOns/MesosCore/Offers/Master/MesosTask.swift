@@ -3,15 +3,15 @@ import Objects
 
 /// A task, from its launch until the framework has acknowledged its terminal status.
 ///
-/// Its status follows its pod, which is retained until then, so that the terminal status can be
-/// sent again after a restart.
+/// The status is derived from the task's pod. The pod is retained until the acknowledgement, so
+/// that the terminal status can be sent again after a restart.
 struct MesosTask {
   let id: String
   let podName: String
   let node: String
   let resources: Resources
   let placementDeadline: WallTime
-  /// The spec from which the pod must still be created, or nil.
+  /// The spec of the task's pod while the pod has not been created yet; otherwise nil.
   var launch: TaskSpec?
   var isKillRequested = false
   var status = TaskStatus(state: .staging)
@@ -59,8 +59,8 @@ struct MesosTask {
   mutating func dueUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
     if update == nil, status.state != acknowledged, status.state != .staging {
       let uuid = Base64.encode(Bytes(Hex.zeroPadded(random.next())))
-      // Frameworks count running tasks, including those that finished before they were seen
-      // running.
+      // Send TASK_RUNNING first for a task that finished before it was seen running, because
+      // frameworks count those updates.
       let wasMissed = status.state == .finished && acknowledged == .staging
       update = PendingStatusUpdate(
         status: wasMissed ? TaskStatus(state: .running) : status, uuid: uuid, sendTime: now)

@@ -5,7 +5,7 @@ struct FrameworkInfo: Equatable {
   let name: String
   /// The cluster user that subscribed. No other user may act for the framework.
   let user: String
-  /// The role, which is repeated in offers and does not affect shares.
+  /// The framework's Mesos role. It is included in offers, but does not affect allocation.
   var role = "*"
   /// The framework is torn down when it has been disconnected for this long.
   var failoverSeconds: Int64 = 0

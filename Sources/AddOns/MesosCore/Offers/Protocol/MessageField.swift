@@ -25,7 +25,7 @@ extension MessageField {
   /// Reads an identifier, which Mesos writes as `{"value": "..."}`.
   func readID() throws(CallError) -> String { try self["value"].readName() }
 
-  /// Protobuf's JSON allows a number to be written as a string.
+  /// Reads a non-negative number. Protobuf's JSON mapping allows it to be written as a string.
   func readNumber() throws(CallError) -> Double {
     guard let number = Double(value.string ?? value.text()), number.isFinite, number >= 0 else {
       throw expectationError("a non-negative number")

@@ -1,7 +1,8 @@
 public import Base
 public import JSON
 
-/// Mesos' framing of a stream: each record follows its length in decimal and a line feed.
+/// The framing of Mesos event streams: each record is preceded by its length in decimal and a line
+/// feed.
 public enum RecordIO {
   /// Encodes the records as ASCII, because the client `mesoshttp` interprets the length as a
   /// character count.

@@ -1,6 +1,7 @@
 import JSON
 
-/// Mesos counts cores and mebibytes, in a list of named scalars.
+/// Converts resources to and from the Mesos format: a list of named scalars, in cores and
+/// mebibytes.
 extension Resources: CustomStringConvertible {
   private typealias Scalar = (name: String, amount: WritableKeyPath<Resources, Int64>, unit: Int64)
 

@@ -3,20 +3,20 @@ import JSON
 
 /// A call of Mesos' v1 scheduler API.
 enum SchedulerCall {
-  /// `id` is set when a framework fails over.
+  /// A SUBSCRIBE call. `id` is set when a framework resubscribes after a failover.
   case subscribe(FrameworkInfo, id: String?, isSuppressed: Bool)
   case teardown(framework: String)
   case act(Action, framework: String)
 
   /// A call that concerns the offers and tasks of one framework.
   enum Action {
-    /// A DECLINE is an ACCEPT without tasks.
+    /// An ACCEPT call, or a DECLINE call if there are no tasks.
     case accept(offers: [String], tasks: [TaskInfo], refuseSeconds: Int64)
     case revive
     case suppress
     case kill(TaskReference)
     case acknowledge(task: String, uuid: String)
-    /// An empty list requests the status of all tasks.
+    /// A RECONCILE call. An empty list requests the status of all tasks.
     case reconcile([TaskReference])
     /// A REQUEST is a hint that an allocator is free to ignore.
     case request

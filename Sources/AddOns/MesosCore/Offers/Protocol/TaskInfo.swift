@@ -1,7 +1,7 @@
 import JSON
 
-/// A task as a call identifies it. Frameworks expect the agent ID in the response, even for an
-/// unknown task.
+/// The task ID and agent ID by which a call refers to a task. Frameworks expect the agent ID in the
+/// response, even for an unknown task.
 struct TaskReference {
   let id: String
   var node: String?

@@ -35,7 +35,8 @@ struct TaskSpec {
     }
     let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
     let seconds = grace.isSet ? try grace.readNumber() / 1e9 : 3
-    // Without a grace period, a pod's capacity would count as free while it is still running.
+    // Use at least one second. With a grace period of 0, a pod's capacity would count as free while
+    // the pod is still running.
     graceSeconds = Int64(min(max(seconds.rounded(.up), 1), Double(OfferLimits.secondsMax)))
   }
 
@@ -61,7 +62,9 @@ struct TaskSpec {
       try word.string()
     }
     guard program.isSet else { return ([], words) }
-    // Docker passes everything to the entry point. Mesos containers use the arguments as argv.
+    // For a Docker container, the program and its arguments are all passed to the image's entry
+    // point. For a Mesos container, the arguments are the complete argv, including the program
+    // name.
     return isDocker
       ? ([], [try program.string()] + words) : ([try program.string()], Array(words.dropFirst()))
   }

@@ -2,7 +2,8 @@ import Base
 import JSON
 import PromQL
 
-/// One route of an AlertmanagerConfig. It inherits all settings except the matchers and `continue`.
+/// One route of an AlertmanagerConfig. It inherits all settings from its parent route, except the
+/// matchers and `continue`.
 struct AlertRoute: Sendable {
   let receiver: String
   let repeatMilliseconds: Int64?
@@ -66,7 +67,8 @@ struct AlertRoute: Sendable {
 
   /// Reads `matchers`, and the maps `match` and `match_re` that Alertmanager's own files have.
   private static func matchers(of route: JSONField) throws(JSONFieldError) -> [LabelMatcher] {
-    // A route that ignored a condition would capture the alerts of the routes after it.
+    // Reject unknown or malformed match fields. If they were ignored, this route would match alerts
+    // that are meant for later routes.
     for name in route.names where name.lowercased().hasPrefix("match") && route[name].isPresent {
       let value = route[name].value
       let hasExpectedType = name == "matchers" ? value.array != nil : value.object != nil

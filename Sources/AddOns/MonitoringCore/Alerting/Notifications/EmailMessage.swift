@@ -82,7 +82,7 @@ struct EmailMessage: Sendable {
     return (lines + ["--part--"]).joined(separator: "\r\n")
   }
 
-  /// Parses a comma-separated list of `user@host` or `Name <user@host>`, which is never empty.
+  /// Parses a comma-separated list of `user@host` or `Name <user@host>`. The result is never empty.
   private static func parseMailboxes(_ field: JSONField) throws(JSONFieldError) -> [(
     address: String, field: String
   )] {

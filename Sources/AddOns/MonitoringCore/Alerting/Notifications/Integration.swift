@@ -3,11 +3,12 @@ public import JSON
 /// One entry of a receiver's `webhookConfigs`, `slackConfigs` or `emailConfigs`.
 public struct ReceiverIntegration: Sendable {
   public let origin: SourceObjectReference
-  /// The entry as written. Its Secrets are read for each notification, so they may change.
+  /// The entry as the user wrote it. The Secrets that it references are read for each notification,
+  /// so that changes to them take effect.
   let configuration: JSONValue
   /// The name in the Prometheus Operator's format: `NAMESPACE/CONFIGURATION/RECEIVER`.
   let receiver: String
-  /// The identifier of the outbox, which survives edits and restarts.
+  /// The key of the integration's `Outbox`. It stays the same across edits and restarts.
   let key: String
   let path: String
   let sendsResolved: Bool
@@ -74,7 +75,7 @@ public struct ReceiverIntegration: Sendable {
 
   public var followsRedirects: Bool { configuration["httpConfig"]?["followRedirects"] != false }
 
-  /// The Prometheus Operator accepts both spellings.
+  /// The URL of the HTTP proxy. The Prometheus Operator accepts both `proxyURL` and `proxyUrl`.
   var proxyURL: String? {
     ["proxyURL", "proxyUrl"].compactMap { configuration["httpConfig"]?[$0]?.string }
       .first { !$0.isEmpty }

@@ -30,8 +30,8 @@ struct MessageFieldTemplate: Sendable {
     }
   }
 
-  /// Expands the template for a webhook message. A template error must not suppress the alert, so
-  /// the default text is used then, with as many alerts as fit.
+  /// Expands the template with the data of a webhook message. If the template fails, the default
+  /// text is used with at most 20 alerts, so that the notification is still sent.
   func expand(_ message: JSONValue, escape: (String) -> String = { $0 }) -> String {
     do {
       return try (template ?? Template(fallback)).expand(notification: message, escape: escape)

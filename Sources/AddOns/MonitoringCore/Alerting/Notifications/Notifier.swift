@@ -22,7 +22,7 @@ struct Notifier: Sendable {
 
   var due: Int64? { integrations.compactMap { outboxes[$0.key]?.due }.min() }
 
-  /// The integrations whose notifications do not arrive.
+  /// A problem for each integration whose notifications cannot be delivered.
   var problems: [OperationalProblem] {
     integrations.compactMap { integration in
       outboxes[integration.key]?.problem.map { reason in
@@ -60,8 +60,8 @@ struct Notifier: Sendable {
         groups[integration.key, default: [:]][labels, default: empty].alerts[alert.labels] = alert
       }
     }
-    // A configuration with an invalid root route gets no alerts, which must not be treated as
-    // resolved.
+    // Skip configurations with an invalid root route. They match no alerts, so their firing alerts
+    // would be reported as resolved.
     let changes = routings.filter(\.hasRoutes).flatMap(\.integrations).map {
       outboxes[$0.key, default: NotificationOutbox()].update(
         to: groups[$0.key] ?? [:], for: $0, externalURL: externalURL, now: now)

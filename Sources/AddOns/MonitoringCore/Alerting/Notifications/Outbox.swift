@@ -14,8 +14,8 @@ struct NotificationOutbox: Sendable {
   private var failures = 0
   private var retryAt = Int64.min
   private var retryMilliseconds: Int64 = 0
-  /// The reason why messages do not arrive, from the third failure in a row or a dropped message
-  /// until the next delivery.
+  /// The reason why messages cannot be delivered. It is set after three consecutive failures or a
+  /// dropped message, and cleared by the next delivery.
   private(set) var problem: String?
 
   struct AlertGroup {
@@ -71,7 +71,7 @@ struct NotificationOutbox: Sendable {
     queuedBytes += message.utf8.count
   }
 
-  /// Returns the message that is to be posted now. `advance` or `fail` must follow.
+  /// Returns the message to send now, if any. The caller must then call `advance` or `fail`.
   mutating func startDuePost(now: Int64) -> String? {
     let isClockSetBack = retryAt > now + max(retryMilliseconds, Self.retryMillisecondsMax)
     guard let due, due <= now || isClockSetBack else { return nil }
@@ -79,7 +79,7 @@ struct NotificationOutbox: Sendable {
     return messages[0]
   }
 
-  /// Removes the message that was posted. `rejection` is the reason why it was not delivered.
+  /// Removes the message that was sent. If the server rejected it, `rejection` is the reason.
   mutating func removePostedMessage(rejection: String? = nil) {
     guard isPosting else { return }
     problem = rejection

@@ -24,8 +24,8 @@ struct AlertRoutingConfig: Sendable {
   var hasRoutes: Bool { root != nil }
   var integrations: [ReceiverIntegration] { receivers.valuesByKey.flatMap { $0 } }
 
-  /// Lists where an alert is sent. A namespace receives the alerts about it, and those of its own
-  /// rules.
+  /// Returns the integrations and routes that receive an alert. The configuration in a namespace
+  /// receives the alerts with that `namespace` label, and the alerts of that namespace's rules.
   func destinations(of labels: Labels, from rule: SourceObjectReference) -> [(
     integration: ReceiverIntegration, route: AlertRoute
   )] {

@@ -6,7 +6,7 @@ struct SlackMessage: Sendable {
   private var fields: [(title: MessageFieldTemplate, value: MessageFieldTemplate, isShort: Bool)] = []
   private let linksNames: Bool
 
-  /// The names in the configuration, with those in Slack's API.
+  /// The field names in Slack's API, by their names in the configuration.
   private static let envelope = [
     "channel": "channel", "username": "username", "iconEmoji": "icon_emoji", "iconURL": "icon_url",
   ]
@@ -46,7 +46,8 @@ struct SlackMessage: Sendable {
   }
 
   func body(for message: JSONValue) -> String {
-    // Otherwise a label such as <!channel> would notify everyone.
+    // Escape Slack's control characters. Otherwise a label value such as `<!channel>` would notify
+    // everyone.
     let escape = MessageFieldTemplate.htmlEscaper("&<>")
     func expandFields(_ names: [String: String]) -> JSONObject {
       var result = JSONObject()

@@ -91,8 +91,8 @@ public struct GroupEvaluation: Sendable {
       generatorURL: externalURL + rule.link, activeSince: time)
   }
 
-  /// Returns the query function for one rule's templates. They share a query limit, because
-  /// templates may query in loops.
+  /// Returns the function that runs queries for one rule's templates. The templates share a limit
+  /// on the number of queries, because they may run queries in loops.
   private func querier(over source: OverlaySeriesSource) -> Template.Querier {
     var queryCount = 0
     return { text in

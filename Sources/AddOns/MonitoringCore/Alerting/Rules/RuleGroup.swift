@@ -5,7 +5,7 @@ struct RuleGroup: Sendable {
   let origin: SourceObjectReference
   let name: String
   let intervalMilliseconds: Int64
-  /// How far in the past the rules are evaluated, so that late samples have arrived.
+  /// The offset into the past at which the rules are evaluated, so that late samples are included.
   let offsetMilliseconds: Int64
   /// A rule that produces more series or alerts than this fails. Zero means that the group sets no
   /// limit.

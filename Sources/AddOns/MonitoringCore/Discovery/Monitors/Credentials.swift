@@ -21,8 +21,7 @@ struct EndpointCredentials {
     let name: String
     let key: String
 
-    /// The path of a collection with only this object, so that the monitor never sees any other
-    /// Secret.
+    /// The API path that lists only this object, so that the monitor never reads any other Secret.
     var path: String {
       "/api/v1/namespaces/\(namespace)/\(kind.lowercased())s?fieldSelector="
         + PercentEncoding.encoded("metadata.name=" + name)
@@ -60,7 +59,8 @@ struct EndpointCredentials {
     settings.authorization = try authorizationHeader()
     let serverName = endpoint.stringAtPath("tlsConfig", "serverName")
     if !serverName.isEmpty { settings.tls.serverName = serverName }
-    // Both are sent in the request's header, where a line break would allow request injection.
+    // The server name and the authorization are sent in request headers, where a line break would
+    // allow request injection.
     let inHeader = serverName + (settings.authorization ?? "")
     guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
       let isNameValid = serverName.utf8.allSatisfy { (0x20..<0x7F).contains($0) }

@@ -53,7 +53,7 @@ extension StateMetrics {
 
   mutating func add(job: BatchV1.Job) {
     let (metadata, status) = (job.metadata, job.status)
-    // The label `job` is already used by the target.
+    // Use `job_name` for Jobs, because the scrape target already sets the label `job`.
     beginObject(
       metadata, kind: "job",
       identity: [("namespace", metadata.namespace), ("job_name", metadata.name)])

@@ -25,7 +25,8 @@ extension Double {
   }
 
   private static func parseGeneralNumber(_ text: ArraySlice<UInt8>) -> Double? {
-    // Swift also reads hexadecimal numbers, and NaNs with a payload such as a stale marker's.
+    // Reject hexadecimal numbers and NaNs with a payload, such as the stale marker, which Swift's
+    // parser would accept.
     guard !text.contains(where: { $0 == 0 || $0 | 0x20 == UInt8(ascii: "x") }),
       let value = Double(String(decoding: text, as: UTF8.self))
     else { return nil }

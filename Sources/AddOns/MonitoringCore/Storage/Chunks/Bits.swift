@@ -1,16 +1,17 @@
 import Base
 
-/// A number of 0 to 64 bits. The lowest bit is written first.
+/// A sequence of 0 to 64 bits. The lowest bit is written first.
 struct BitString {
   var value: UInt64 = 0
   var count = 0
 
-  /// Returns Elias' gamma code of a number from 1 on. Small numbers get short codes.
+  /// Returns the Elias gamma code of a positive number. Small numbers get short codes.
   static func eliasGammaCode(_ number: UInt64) -> BitString {
     BitString(value: 0, count: number.width - 1) + BitString(value: 1, count: 1) + .bitsBelowHighest(of: number)
   }
 
-  /// Returns the bits below the number's highest one, which a reader knows from the width.
+  /// Returns the number's bits without its highest set bit, which a reader can restore from the bit
+  /// width.
   static func bitsBelowHighest(of number: UInt64) -> BitString {
     let count = max(0, number.width - 1)
     return BitString(value: number & (1 << count - 1), count: count)
@@ -44,7 +45,7 @@ struct ChunkBitWriter {
   }
 }
 
-/// Reads what a `ChunkBitWriter` has packed.
+/// Reads the bits that a `ChunkBitWriter` has written.
 struct ChunkBitReader {
   private let bytes: Bytes
   private var offset = 0
@@ -73,7 +74,7 @@ struct ChunkBitReader {
     return try readNumber(width: width)
   }
 
-  /// Reads a number whose highest bit was left out.
+  /// Reads a number of `width` bits whose highest set bit was not stored.
   mutating func readNumber(width: Int) throws(FormatError) -> UInt64 {
     guard (0...64).contains(width) else { throw .damaged }
     return width == 0 ? 0 : try readBits(width - 1) | 1 << (width - 1)
@@ -89,7 +90,7 @@ struct ChunkBitReader {
 }
 
 extension UInt64 {
-  /// The number of bits that the value needs.
+  /// The number of bits that are needed to represent the value.
   var width: Int { 64 - leadingZeroBitCount }
 }
 

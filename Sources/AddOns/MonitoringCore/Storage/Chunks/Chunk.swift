@@ -28,7 +28,7 @@ struct Chunk {
   var isEmpty: Bool { count == 0 }
   var isFull: Bool { count == Self.samplesMax }
 
-  /// Adds a sample that is later than the last one, and returns the code of its value.
+  /// Adds a sample that is later than the last one, and returns the encoded bits of its value.
   mutating func append(_ sample: Sample) -> ValueCodec.Code {
     if count == 0 { firstTime = sample.time } else { addTimeStep(sample.time - lastTime) }
     lastTime = sample.time
@@ -46,7 +46,7 @@ struct Chunk {
     run.count += 1
   }
 
-  /// Writes nothing for an empty chunk.
+  /// Writes the encoded chunk. Writes nothing if the chunk is empty.
   func write(to buffer: inout ByteBuffer) {
     guard count > 0 else { return }
     var body = ByteBuffer()

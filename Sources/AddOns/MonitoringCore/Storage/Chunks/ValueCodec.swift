@@ -9,15 +9,16 @@
 /// again, so any change to the encoding choices needs a new file format version.
 struct ValueCodec {
   private var unit = SampleValueUnit(code: 0)
-  /// The last value, in units.
+  /// The last value, as a multiple of `unit`.
   private var last: Int64 = 0
-  /// The usual increase of a counter, in units. It stays zero once a value has decreased.
+  /// The typical increase of a counter between samples, as a multiple of `unit`. It stays zero once
+  /// a value has decreased.
   private var trend: Int64 = 0
   private var hasFallen = false
-  /// The moving average of the errors' widths, in sixteenths of a bit.
+  /// The moving average of the bit widths of the prediction errors, in sixteenths of a bit.
   private var meanWidth: Int16 = 0
 
-  /// The code of one value. It has two parts since it may be longer than a word.
+  /// The encoded bits of one value, in two parts because they may be longer than 64 bits.
   typealias Code = (head: BitString, tail: BitString)
 
   private static let changed = BitString(value: 1, count: 1)
@@ -27,7 +28,8 @@ struct ValueCodec {
   mutating func encode(_ value: Double) -> Code {
     guard let count = unit.exactUnitCount(of: value) else { return encodeInNewUnit(value) }
     if count == last { return (BitString(value: 0, count: 1), BitString()) }
-    // One stale marker must not leave the rest of the chunk in the most expensive unit.
+    // Choose a new unit after a non-finite value, so that one stale marker does not force the rest
+    // of the chunk to use raw bit patterns, which need the most space.
     if unit == .bitPattern, !unit.value(of: last).isFinite { return encodeInNewUnit(value) }
     let error = (count &- last &- trend).zigzag
     let head = Self.changed + .eliasGammaCode(Int64(error.width - usualWidth).zigzag + 1)
@@ -68,7 +70,7 @@ struct ValueCodec {
 
   private mutating func updatePrediction(to count: Int64, errorWidth: Int) {
     defer { last = count }
-    // The step from zero to the first value does not predict the following steps.
+    // Ignore the change from zero to the first value, which does not predict later changes.
     guard last != 0 else { return }
     let step = count &- last
     hasFallen = hasFallen || step < 0

@@ -1,7 +1,8 @@
-/// A lossless conversion between values and integers.
+/// A unit, such as 0.01 or 4096, for storing values as integer multiples without loss.
 ///
-/// Most values were printed with a few decimals, or count pages of memory. As doubles such values
-/// differ in dozens of bits from one sample to the next, and as multiples of their unit in a few.
+/// Most values have only a few decimals, or are multiples of the memory page size. As doubles,
+/// consecutive values differ in dozens of bits, but as multiples of their unit they differ in only
+/// a few.
 struct SampleValueUnit: Equatable {
   /// The unit's identifier in files: its index in `countsPerOne`.
   let code: UInt8
@@ -10,12 +11,13 @@ struct SampleValueUnit: Equatable {
   /// The unit that uses the double's bit pattern as the integer, and so fits every value.
   static let bitPattern = SampleValueUnit(code: 15)
 
-  /// The units are 4096, 1024, 1, 0.1 and so on.
+  /// The reciprocal of each unit. The units are 4096, 1024, 1, 0.1 and so on.
   private static let countsPerOne: [15 of Double] = [
     0x1p-12, 0x1p-10, 1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12,
   ]
 
-  /// Returns the largest unit that fits the value, and the value in that unit.
+  /// Returns the largest unit that represents the value exactly, and the value as a multiple of
+  /// that unit.
   static func largestUnit(for value: Double) -> (unit: SampleValueUnit, count: Int64) {
     for code in 0..<bitPattern.code {
       let unit = SampleValueUnit(code: code)

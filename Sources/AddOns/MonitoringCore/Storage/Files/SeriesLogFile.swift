@@ -1,6 +1,7 @@
 import Base
 
-/// The log of one head: how much of it is durable, and the bytes that are still to be written.
+/// The write-ahead log of one head block: how much of it is durable, and the bytes that are still
+/// to be written.
 struct SeriesLogFile {
   let path: FilePath
   private var durableBytes = 0

@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// Finds the series that some matchers accept, in one block after the other.
+/// Searches one block at a time for the series that match a list of label matchers.
 ///
 /// Adjacent blocks mostly have the same series, so the search caches its match results.
 struct BlockSearch {

@@ -45,7 +45,8 @@ public struct StorageSnapshot: SeriesSource, Sendable {
   ) throws {
     var parts: [Labels: [ChunkLocation]] = [:]
     forEachChunkLocation(matching: matchers, in: times) { parts[$0, default: []].append($1) }
-    // A sum of doubles depends on their order, and the same query must get the same result.
+    // Sort the series, because a sum of doubles depends on their order, and the same query must
+    // always get the same result.
     for (labels, parts) in parts.sorted(by: { $0.key < $1.key }) {
       var samples: [Sample] = []
       for part in parts { try read(part, in: times, into: &samples) }

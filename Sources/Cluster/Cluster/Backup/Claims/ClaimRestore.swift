@@ -62,7 +62,8 @@ struct ClaimRestore {
     steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
-  /// Ignores released volumes, which may have had the same claim.
+  /// Returns the claim's volume in the archive. Released volumes are ignored, because they may have
+  /// belonged to a claim with the same name.
   private func volume(of claim: ClaimName, in archive: BackupArchive) throws -> VolumeIndex.Volume {
     let all = archive.volumeIndex?.volumes ?? []
     let found = all.filter { $0.claim == "\(claim)" && !$0.isReleased }

@@ -8,10 +8,11 @@ import Objects
 import ReconcilerKit
 import StoreClient
 
-/// The replacement of the data of some claims in a running cluster, on any node.
+/// An operation that replaces the data of some claims in a running cluster, on any node.
 ///
-/// No pod runs with a claim while its data is replaced, and the old data is only set aside. A claim
-/// that changes its node uses the old data until one write of its PersistentVolume switches it.
+/// No pod uses a claim while its data is replaced, and the old data is kept. A claim that moves to
+/// another node uses the old data until a single update of its PersistentVolume switches it to the
+/// new data.
 struct ClaimTransfer {
   /// One claim, and the nodes between which it moves.
   struct ClaimMove {
@@ -82,7 +83,8 @@ struct ClaimTransfer {
     do {
       let object = try await objects.object(ObjectKey(.node, name: node))
       let agent = try AgentVolumeClient(object, plan: access.plan, directory: access.directory)
-      // A node that is not connected may belong to the original of this restored cluster.
+      // If this cluster was restored from a backup, a disconnected node may still belong to the
+      // original cluster.
       guard try await store.hasHeartbeat(node) else { throw CommandError("it is not connected") }
       try agent.checkHealth()
       return agent
@@ -153,8 +155,8 @@ struct ClaimTransfer {
     return uploads
   }
 
-  /// Returns the data that a claim's target has although its own node has none or was removed.
-  /// That is the state after the restore of a backup from before a move.
+  /// Returns the claim's data on the target node if the source node has no data or was removed.
+  /// This happens after restoring a backup that was taken before the claim was moved.
   func dataOnlyOnTarget(of item: ClaimMove) async throws -> NodeDirectory.RestoredVolume? {
     func inspectVolume(on node: String) async throws -> NodeDirectory.RestoredVolume? {
       .init(try await agentClient(of: node).send("inspect", volume: item.volume.name, [:]))
@@ -164,14 +166,15 @@ struct ClaimTransfer {
     return try await inspectVolume(on: item.source) == nil ? found : nil
   }
 
-  /// Stops the pods, and switches each claim to its `existing` data or to that of its upload.
+  /// Stops the pods, and switches each claim to its `existing` data or to the uploaded data.
   /// `complete` sends the rest of the upload, and returns the volume's name in the archive.
   func switchClaims(
     _ uploads: [ClaimName: VolumeUpload], existing: [ClaimName: NodeDirectory.RestoredVolume] = [:],
     complete: (ClaimMove) async throws -> String
   ) async throws {
     var installed: [(item: ClaimMove, data: NodeDirectory.RestoredVolume)] = []
-    // A database must not start with its tables from one time and its log from another.
+    // Track whether only some claims have been replaced. A database must not start with tables and
+    // a log from different points in time.
     let replacesSeveral = items.count > 1 && items.contains { $0.source == $0.target }
     var mayBeMixed = replacesSeveral && items.contains { $0.volume.transfer != nil }
     do {

@@ -17,7 +17,7 @@ final class VolumeUpload {
   init(of volume: ProvisionedVolume, to agent: AgentVolumeClient, steps: StepPrinter) throws {
     (self.volume, self.agent) = (volume, agent)
     progress = BackupProgress("sending", steps: steps)
-    // An empty part shows whether the node accepts volumes, before any pod is stopped.
+    // Send an empty part to check that the node accepts volumes, before any pod is stopped.
     try flush()
   }
 

@@ -76,8 +76,8 @@ struct HostDataBackup {
     throw CommandError("the files in \(root) keep changing")
   }
 
-  /// The history's manifest comes first, so that it does not refer to data that the copied segments
-  /// lack.
+  /// Lists the files to copy. The history's manifest comes first, so that it does not refer to data
+  /// that is missing from the copied segments.
   private func fileNames(of data: HostDataDirectory, in root: String) throws(Errno) -> [String] {
     var (names, pending): ([String], [String]) = ([], try Files.list(root))
     while let name = pending.popLast() {
@@ -93,7 +93,7 @@ struct HostDataBackup {
     return names.sorted(by: >)
   }
 
-  /// This data must not use the space that the next backup of the store needs.
+  /// Throws if copying the files would not leave enough space for the next backup of the store.
   private func requireSpace(for files: [SourceFile], on destination: String) throws {
     let bytes = files.reduce(0) { $0 + $1.sizeBytes }
     try BackupDiskReserve.requireFreeSpace(writing: Int(clamping: bytes * 2), to: destination)
@@ -101,7 +101,8 @@ struct HostDataBackup {
 }
 
 extension HostDataDirectory {
-  /// Returns nil if the host cannot have this data. One API server's copy of the history is enough.
+  /// Returns the directory of this data, or nil if the host cannot have the data. Only the first
+  /// API server's copy of the history is used.
   func path(_ plan: ClusterPlan, in directory: ClusterDirectory) -> String? {
     switch self {
     case .history: plan.apiServers.first.map { "\(directory.history)/\($0.name)" }

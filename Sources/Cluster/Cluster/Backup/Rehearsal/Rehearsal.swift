@@ -47,7 +47,8 @@ struct RestoreRehearsal {
       + (archive.hostData.contains(.history) ? [] : ["the cluster history"])
   }
 
-  /// The data is in memory as the snapshot, as the member's files, and in both servers.
+  /// Returns a message if the host has too little memory. The data is held in memory several times:
+  /// in the snapshot, in the member's files, and in both servers.
   private func memoryShortageMessage() throws -> String? {
     let snapshot = archive.entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
     let required = snapshot * 6 + (256 << 20)

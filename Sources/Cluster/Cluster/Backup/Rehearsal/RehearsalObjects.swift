@@ -16,7 +16,8 @@ struct RehearsalObjectReader {
   private let server: ClusterAPIServer
 
   private static let pageSize = 200
-  /// The first group stores nothing, and the second repeats the Events of the core group.
+  /// The API groups to skip. `metrics.k8s.io` stores nothing, and `events.k8s.io` serves the same
+  /// Events as the core group.
   private static let derivedGroups: Set<String> = ["metrics.k8s.io", "events.k8s.io"]
 
   init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop) throws {

@@ -11,11 +11,13 @@ import NodeAgent
 /// everything even after SIGKILL, and no decrypted data is written to a file on disk.
 enum RehearsalProcess {
   static let directory = "/dev/shm/rehearsal"
-  /// The descriptors that the process inherits. The program's file may have been replaced.
+  /// The paths of the descriptors that the process inherits. The program is passed as a descriptor
+  /// because its file may have been replaced.
   private static let (archive, passphrase, program) = (
     "/proc/self/fd/3", "/proc/self/fd/4", "/proc/self/fd/5"
   )
-  /// If memory runs out, the kernel must kill the rehearsal before a running cluster.
+  /// The shell script that mounts the tmpfs and raises the OOM score. If memory runs out, the
+  /// kernel must kill the rehearsal instead of a running cluster.
   private static let script =
     "mount -n -t tmpfs -o mode=700,size=100% rehearsal /dev/shm; "
     + #"echo 1000 > /proc/self/oom_score_adj; exec "$@""#

@@ -26,7 +26,8 @@ final class RehearsalServers {
       Array(plan.members.prefix(1)), Array(plan.apiServers.prefix(1))
     )
     (plan.network.isOn, plan.hasStaticPods) = (false, false)
-    // The last value of a flag counts. The paths of the backup may belong to a running cluster.
+    // Override the flags' file paths, because a running cluster may be using those files. If a flag
+    // is repeated, its last value applies.
     for file in FlagReferencedFile.all(of: plan)
     where plan.apiServerFlags.contains("--\(file.flag)=\(file.path)") {
       plan.apiServerFlags.append("--\(file.flag)=\(rehearsal.directory.path)/\(file.entry)")
@@ -65,7 +66,7 @@ final class RehearsalServers {
   }
 
   func stop() {
-    // If this fails, the processes die with this one.
+    // If the kill fails, the processes are still terminated when this process exits.
     for process in processes.values where (try? process.signal(.kill)) != nil {
       _ = try? process.wait()
     }

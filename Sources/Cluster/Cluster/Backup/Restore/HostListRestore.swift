@@ -68,8 +68,8 @@ struct HostListRestore {
         + (removed.isEmpty ? "" : "; removed the old hosts \(removed.joined(separator: ", "))"))
   }
 
-  /// Deletes the pods of Nodes that no longer exist. Until the pod garbage collector did that, they
-  /// would appear to be running and would stay in their Services.
+  /// Deletes the pods of Nodes that no longer exist. Otherwise, they would appear to be running and
+  /// stay in their Services until the pod garbage collector deletes them.
   private func deleteOrphanedPods(in store: HostStore) async throws {
     let access = DirectObjectClient(client: store.client)
     let nodes = Set(try await access.list(.node, in: nil).objects.map(\.meta.name))

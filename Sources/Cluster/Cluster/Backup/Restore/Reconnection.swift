@@ -58,11 +58,12 @@ struct ServerReconnection {
     try lock.unlock()
   }
 
-  /// Lets a worker node that has lost the store follow the API virtual IP to an unknown server.
-  /// Returns when to check again.
+  /// Connects a worker node that cannot reach the store to the control plane host at the API
+  /// virtual IP, if the node does not know that host yet. Returns the delay before the next check.
   func followAPIAddress(logger: Logger) async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
-    // With a single CA, a node's serving certificate could pass for that of a control plane host.
+    // With a single CA, a node could use its serving certificate to impersonate a control plane
+    // host.
     guard plan.roles == .node, !plan.hasSingleCA, let membership = plan.membership,
       let virtual = membership.apiAddress
     else { return nil }
@@ -77,7 +78,8 @@ struct ServerReconnection {
     return .seconds(3)
   }
 
-  /// The interfaces of running pods have the MTU of the old overlay, so the host is stopped.
+  /// Adopts the server's overlay setting. A change stops the host, because the interfaces of
+  /// running pods have the MTU of the old overlay.
   private func adoptOverlay(in response: JSONValue, steps: StepPrinter) throws {
     var plan = try ClusterPlan.existing(in: directory)
     guard let overlay = response["overlay"]?.string.flatMap(OverlayMode.init(rawValue:)),
@@ -92,8 +94,9 @@ struct ServerReconnection {
       "overlay", "changed to \(overlay.rawValue); the host is stopped until it starts again")
   }
 
-  /// A certificate renewal returns the server list, and registers a node that the store lacks. The
-  /// server's CAs replace this host's, whose generation may come from an abandoned store.
+  /// Fetches the server list by renewing this host's certificates, which also registers a node that
+  /// is missing from the store. The server's CAs replace this host's CAs, whose generation number
+  /// may come from a store that is no longer in use.
   @discardableResult
   private func fetchServers(from address: IPv4Address, _ plan: ClusterPlan) async throws
     -> JSONValue
@@ -119,7 +122,8 @@ struct ServerReconnection {
     return try await store.closingAfter { try await store.memberPlan(for: host) }
   }
 
-  /// The host agent's watch retries the old addresses forever. Returns false if the host is down.
+  /// Restarts the host agent, whose watch would otherwise retry the old addresses forever. Returns
+  /// false if the host is down.
   func restartHostAgent() throws -> Bool {
     let processes = try ClusterProcesses(directory: directory)
     if let agent = try processes.process(HostMembership.hostAgentName) {

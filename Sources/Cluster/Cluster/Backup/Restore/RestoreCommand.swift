@@ -92,7 +92,8 @@ extension RestoreTarget {
       lines += ["To use kubectl:", "  export KUBECONFIG=\(directory.kubeconfig.shellWord)"]
     }
     let hasMoved = plan.membership?.host.address != source.membership?.host.address
-    // A backup has no images.
+    // Add-ons with a locally built image must be enabled again, because a backup contains no
+    // images.
     let outdated = AddOnHostFiles.enabledAddOns(plan, in: directory).map(\.host.addOn).filter {
       hasMoved || directory.path != archive.manifest.directory || !$0.packedPrograms.isEmpty
     }

@@ -30,7 +30,7 @@ extension ClusterDirectory {
       throw InvalidFlagError("--ignore-restore applies only to store and control plane hosts")
     }
     try updateRestoreConflict { $0.ignoreRestore(now: Machine.wallTime()) }
-    // Earlier releases record such a stop as a removal.
+    // When a restore stops this host, earlier releases record that as a removal of the host.
     var history = try HostHistory(in: self)
     guard history.removed.contains(host.uid) else { return }
     history.forgetRemoval(of: host.uid)

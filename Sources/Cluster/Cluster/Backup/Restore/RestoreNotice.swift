@@ -22,11 +22,12 @@ struct RestoreNotice {
     var replaced = saved
     replaced.update(servers: membership.servers)
     if replaced != saved { try replaced.save(in: directory) }
-    // Earlier releases stop in any case if the address is in the field `address`.
+    // Do not use the field `address`, because a receiver of an earlier release would stop
+    // unconditionally.
     let body: JSONValue = ["restoredHost": .string("\(membership.host.address)")]
     let conflicts = try await replaced.addresses.concurrentMap { [directory, loop] address in
       let client = BootstrapClient(directory: directory, loop: loop)
-      // These hosts are expected to be off.
+      // A failure is normal, because the replaced hosts are usually powered off.
       guard let response = try? await client.sendRestoreNotice(address, body, plan) else {
         return try await client.hasDifferentCAs(at: address, plan)
       }
@@ -45,7 +46,8 @@ struct RestoreNotice {
     guard plan.roles.isServer, try RestoreConflict(in: directory).replacedBy == nil,
       let address = (body["restoredHost"] ?? body["address"])?.string.flatMap({ IPv4Address($0) })
     else { return false }
-    // A host that is rejoining gets its data only after the store has listed its member.
+    // A rejoining host has no data until its member has been added to the store, so the member is
+    // checked only if there is data.
     let hasData = plan.members.contains { MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists }
     let response = try await BootstrapClient(directory: directory, loop: loop)
       .callAnyServer(
@@ -56,7 +58,8 @@ struct RestoreNotice {
       age: response["restoreAgeSeconds"]?.int64, now: Machine.wallTime())
     let hasServed = try await ClusterServingCheck(directory: directory, loop: loop).hasServed(
       since: restore, on: address)
-    // With a single CA, a node's serving certificate could pass for that of a control plane host.
+    // With a single CA, a node could use its serving certificate to impersonate a control plane
+    // host.
     if hasServed || plan.hasSingleCA {
       try directory.updateRestoreConflict { $0.recordOtherCluster(at: address, now: Machine.wallTime()) }
       return true

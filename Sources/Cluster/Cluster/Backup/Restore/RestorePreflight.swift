@@ -20,7 +20,7 @@ struct RestorePreflight {
     guard target.hosts != nil else { return try checkPorts() }
     let preflight = HostPreflight(plan: target.plan, directory: directory)
     try preflight.run(towards: nil)
-    // After the loss of a site, these nodes no longer exist.
+    // This is only a warning, because these nodes may no longer exist if their whole site was lost.
     let routedNodes = try target.oldHosts.filter {
       try !$0.roles.isServer && !preflight.routerProblems($0.address).isEmpty
     }
@@ -65,7 +65,8 @@ struct RestorePreflight {
     if let address = membership.apiAddress, used.contains(address) {
       throw RestoreRejection.apiAddressInUse(address)
     }
-    // Worker nodes keep their load balancer IPs after the loss of all servers.
+    // Worker nodes keep their load balancer IPs even if all servers are lost, so this is a conflict
+    // only if an old server responds.
     if servers.contains(where: used.contains), let address = balancers.first(where: used.contains) {
       throw RestoreRejection.balancerAddressInUse(address)
     }

@@ -52,7 +52,8 @@ struct RestoredFiles {
     steps.printStep("keys and settings", "restored to \(directory.path)")
   }
 
-  /// Keys in a directory without a cluster may belong to another cluster.
+  /// Moves existing keys out of the way, because keys in a directory without a cluster may belong
+  /// to another cluster.
   private func moveKeysAside() throws {
     let names = try Files.list(directory.pki).filter {
       "pki/" + $0 != Self.encryptionKey && !$0.hasPrefix(bytes: MemberDataDirectory.previousPrefix)

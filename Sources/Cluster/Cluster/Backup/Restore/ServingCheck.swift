@@ -21,7 +21,8 @@ struct ClusterServingCheck {
   func hasServed(since restore: WallTime, on restored: IPv4Address) async throws -> Bool {
     if try RestoreConflict(in: directory).hasServed(since: restore) { return true }
     let plan = try ClusterPlan.existing(in: directory)
-    // This host may be the only one that has just started.
+    // Use the longest uptime of the store hosts, because this host may be the only one that has
+    // just started.
     let endpoint = HealthEndpoint(directory: directory, loop: loop)
     let reports = try await plan.otherServers(with: .store).filter { $0.address != restored }
       .concurrentMap {
@@ -37,7 +38,8 @@ struct ClusterServingCheck {
   }
 
   private func probeCluster(_ plan: ClusterPlan, uptime: Int64, restore: WallTime?) async throws {
-    // After a restore on a host of the cluster, that host's member has the restored data.
+    // Query only the local members. If the restore ran on another host of this cluster, that host's
+    // member has the restored data.
     let localEndpoints = plan.members.isEmpty ? nil : plan.members.map(\.clientURL)
     let store = HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop).client(localEndpoints))

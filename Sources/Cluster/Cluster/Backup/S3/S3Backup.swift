@@ -27,7 +27,7 @@ struct S3Backup {
     let format: BackupSeries.Format = backup.passphrase == nil ? .archive : .encryptedArchive
     let name = "keelson-\(Machine.wallTime().basicFormat)\(format.rawValue)"
     let target = location.isPrefix ? location.appending(name) : location
-    // This also rejects wrong settings before any pod is frozen.
+    // Listing the bucket also detects incorrect S3 settings before any pod is frozen.
     let exists =
       try (!backup.overwrites || includingVolumes)
       && client.list(target).contains { $0.key == target.key }

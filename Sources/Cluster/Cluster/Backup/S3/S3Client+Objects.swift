@@ -116,7 +116,8 @@ extension S3Client {
       let body = S3XMLDocument.completeUploadBody(ofParts: tags)
       try send(S3Request("POST", location, query: ["uploadId": id], body: body))
     } catch {
-      // A retry gets this error if only the first response was lost. The verification decides.
+      // A retry gets `NoSuchUpload` if the first attempt succeeded but its response was lost. The
+      // later verification shows whether the upload is complete.
       guard (error as? ErrorResponse)?.document["Code"] == "NoSuchUpload" else { throw error }
     }
   }

@@ -32,7 +32,7 @@ struct S3Client {
     }
   }
 
-  /// OpenSSL reads trusted certificates only from a file.
+  /// An in-memory file for trusted certificates, which OpenSSL reads only from a file.
   private final class MemoryFile {
     let descriptor: FileDescriptor
 
@@ -41,7 +41,8 @@ struct S3Client {
     }
   }
 
-  /// An endpoint that has never responded is probably wrong, and the user is waiting.
+  /// The number of attempts for an endpoint that has never responded. It is low because such an
+  /// endpoint is probably misconfigured, and the user is waiting.
   private static let firstContactAttemptsMax = 5
   private static let retryPeriod = Duration.seconds(300)
   private static let backoff = Backoff(first: .milliseconds(250), longest: .seconds(8))

@@ -6,7 +6,8 @@ extension BackupSettings {
 
   static func warnAboutPause() { printError("Warning: \(pauseMessage); \(pauseFix)") }
 
-  /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
+  /// Returns the settings that apply on this host. The passphrase defaults to the store encryption
+  /// key, so that a backup does not expose the contents of an encrypted store.
   func effectiveSettings(in directory: ClusterDirectory) throws -> BackupSettings {
     var settings = self
     settings.passphrase = try passphrase ?? directory.storeKey()

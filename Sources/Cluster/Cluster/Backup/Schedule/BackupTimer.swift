@@ -14,7 +14,8 @@ final class BackupTimer {
 
   /// Replacing this file in the `run` directory makes the supervisor check the schedule at once.
   static let triggerName = "backup-settings-changed"
-  /// A cluster that has just started needs the CPU, and a new cluster has no data to lose yet.
+  /// The delay before the first check. A cluster that has just started needs the CPU, and a new
+  /// cluster has no data to lose yet.
   private static let firstDelay = Duration.seconds(300)
   private static let interval = Duration.seconds(60)
 

@@ -24,7 +24,7 @@ struct ScheduledBackup {
   /// Takes a backup if one is due or `isForced`. Returns nil if it took none. A forced backup waits
   /// for a running one.
   func run(isForced: Bool) async throws -> BackupRecord.Success? {
-    // An unfinished restore has not paused the uploads yet.
+    // Do not run during an unfinished restore, which has not paused the uploads yet.
     try directory.requireNoInterruptedRestore()
     let lock = try Files.open(lockFile, [.write, .create])
     defer { extendLifetime(lock) }
@@ -38,7 +38,8 @@ struct ScheduledBackup {
     do {
       let success = try await attemptBackup(&schedule, &lastRun, isForced: isForced)
       try save(schedule)
-      // Another host may reach the nodes that this one could not.
+      // Record a failure if volumes could not be copied, so that another host retries. That host
+      // may be able to reach their nodes.
       await lastRun.recordResult(hasSucceeded: success?.omittedVolumes?.failure == nil)
       await publish(schedule.record)
       return success
@@ -67,7 +68,8 @@ struct ScheduledBackup {
     await publish(schedule.record)
   }
 
-  /// While a backup runs, the saved state describes it as interrupted.
+  /// Whether a backup is running. The saved state cannot show this, because it records a running
+  /// backup as interrupted.
   var isRunning: Bool { (try? Files.open(lockFile, .read).tryLock(exclusive: false)) == false }
 
   /// Returns this host's saved schedule state, or a new state if the file is missing or corrupt.
@@ -138,7 +140,8 @@ struct ScheduledBackup {
     }
   }
 
-  /// A share that was mounted by hand is not in /etc/fstab, so the host remembers its mount point.
+  /// Throws if the mount point of the backup directory has changed. The host records the mount
+  /// point, because a manually mounted share is not in /etc/fstab.
   private func requireSameMount(of path: String, _ schedule: inout BackupSchedule) throws {
     let mountPoint = try MountChecks.mountPoint(of: path)
     guard let missing = schedule.observeMountPoint(mountPoint, of: path) else { return }

@@ -4,8 +4,9 @@ import EtcdAPI
 import JSON
 import StoreClient
 
-/// One run's view of the `VolumeBackupRun` in the store. Errors of the store are ignored, because a
-/// backup matters most when the store is failing, and a second backup does little harm.
+/// Reads and updates the `VolumeBackupRun` in the store during one scheduled backup. Store errors
+/// are ignored, because a backup is most important when the store is failing, and a duplicate
+/// backup does little harm.
 struct StoredBackupRun {
   private(set) var last: VolumeBackupRun?
   private let access: StoreAccess

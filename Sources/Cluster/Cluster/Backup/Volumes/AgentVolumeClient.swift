@@ -18,7 +18,8 @@ struct AgentVolumeClient: VolumeBackupSource {
 
   private static let responseTimeout = Duration.seconds(10)
   private static let stallTimeout = Duration.seconds(120)
-  /// Long enough for the node's local copy, or for waiting on another host's backup.
+  /// The timeout of a copy. It allows for the node to make its local copy, or to wait for another
+  /// host's backup.
   private static let copyTimeout = Duration.seconds(3600)
 
   /// The part of a response that has been received.

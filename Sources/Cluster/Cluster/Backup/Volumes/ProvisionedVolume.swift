@@ -12,7 +12,8 @@ struct ProvisionedVolume {
   var requestedBytes: Int64 = 0
   private let object: StoredObject
 
-  /// The start of the node name that a blocked volume's node affinity requires.
+  /// The prefix of the nonexistent node name that is set in a volume's node affinity to block the
+  /// volume.
   private static let blockPrefix = "running-or-interrupted-volume-transfer-"
 
   init(_ object: StoredObject) {
@@ -52,7 +53,8 @@ struct ProvisionedVolume {
     setNodeAffinity(node: target)
   }
 
-  /// Returns false after a conflict. The API does not allow these changes, so this writes the key.
+  /// Writes the volume directly to the store, because the API does not allow these changes. Returns
+  /// false on a conflict.
   func save(_ access: DirectObjectClient) async throws -> Bool {
     if json == object.json { return true }
     let key = object.key.bytes

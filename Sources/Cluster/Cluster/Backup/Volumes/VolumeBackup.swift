@@ -33,7 +33,8 @@ struct VolumeBackup {
     let access = DirectObjectClient(client: store.client)
     var connected: [String: StoredObject] = [:]
     let objects = try await store.closingAfter {
-      // A node that is not connected may belong to the original of this restored cluster.
+      // Use only connected nodes. If this cluster was restored from a backup, a disconnected node
+      // may still belong to the original cluster.
       for node in try await access.list(.node, in: nil).objects {
         if try await store.hasHeartbeat(node.meta.name) { connected[node.meta.name] = node }
       }
@@ -63,7 +64,8 @@ struct VolumeBackup {
   ) throws {
     var remaining = volumes
     while let first = remaining.first {
-      // The number is new even after a failed copy, which leaves an incomplete entry.
+      // Count failures too, so that the number of a failed copy is not reused. That copy leaves an
+      // incomplete entry in the archive.
       let part = index.volumes.count + index.failures.count + 1
       var affected = remaining.map(\.name)
       do {

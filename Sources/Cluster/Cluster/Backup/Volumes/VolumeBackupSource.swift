@@ -12,7 +12,7 @@ protocol VolumeBackupSource {
 }
 
 extension NodeDirectory.RestoredVolume {
-  /// Reads a node agent's description. Fails if the node does not have the volume.
+  /// Decodes the node agent's response. Returns nil if the node does not have the volume.
   init?(_ json: JSONValue?) {
     guard let path = json?["path"]?.string else { return nil }
     self.init(path: path, unlimitedReason: json?["unlimitedReason"]?.string)

@@ -9,8 +9,8 @@ import ReconcilerKit
 import Registry
 import StoreClient
 
-/// Points a PersistentVolume to its restored data, and deletes its pods so that they are recreated
-/// on that node.
+/// Updates a PersistentVolume to refer to its restored data, and deletes its pods so that they are
+/// recreated on the node that has the data.
 struct VolumeRelocation {
   let volume: String
   let node: String

@@ -84,7 +84,8 @@ struct VolumeRestore {
 
   private func nodeDirectory(_ name: String) -> NodeDirectory { NodeDirectory(directory.nodePath(name)) }
 
-  /// Omits the volumes whose node is running on another host, because its data is newer.
+  /// Chooses a node for each volume. Volumes whose node is running on another host are omitted,
+  /// because that node has newer data.
   private func planPlacements(_ index: VolumeIndex) async throws -> [Placement] {
     let store = HostStore(try access.client())
     let objects = DirectObjectClient(client: store.client)

@@ -102,7 +102,8 @@ struct ClusterConversionRunner {
     start.steps.printStep("member \(member.name)", "\(outcome.keys) keys copied")
   }
 
-  /// Returns a snapshot after which nothing was written. Leases may still expire at first.
+  /// Returns a snapshot that includes the store's last write. It retries, because expiring leases
+  /// may still cause writes for a while.
   private func currentSnapshot(of store: HostStore, inMemory: Bool) async throws -> BackupFile {
     for _ in 0..<20 {
       let revision = try await store.records().revision

@@ -100,7 +100,8 @@ struct HostChangeRunner {
 
   private func preflight(_ new: ClusterPlan, from old: ClusterPlan) async throws {
     let preflight = HostPreflight(plan: new, directory: directory)
-    // While all hosts move to another subnet, some of them are listed with their old addresses.
+    // Prefer a peer that is reachable without a router. While the hosts move to another subnet,
+    // some are still listed with their old addresses.
     let peers = start.forcesNewCluster ? [] : new.otherServers(with: .controlPlane).map(\.address)
     let peer = try peers.first { try preflight.routerProblems($0).isEmpty } ?? peers.first
     try preflight.run(towards: peer, changing: old)
@@ -108,7 +109,8 @@ struct HostChangeRunner {
       address != old.membership?.apiAddress
     else { return }
     try BalancerFlags.checkPool(of: new)
-    // Another control plane host may have the new address already.
+    // The new virtual IP is not a conflict if another control plane host of this cluster already
+    // holds it.
     let probe = APIAddressProbe(plan: new, directory: directory, loop: loop)
     guard await probe.status(of: "/livez", at: address, timeout: .seconds(2)) == nil,
       try !AddressConflictDetector.addressesInUse(among: [address], onLinkOf: membership.host.address).isEmpty
@@ -168,7 +170,7 @@ struct HostChangeRunner {
   }
 
   private func updateHostRecord(to host: Host, _ plan: ClusterPlan) async throws -> Host {
-    // This host's own member exits when it is removed.
+    // Prefer the other members, because this host's member exits when it is removed.
     let endpoints = plan.otherEndpoints.isEmpty ? nil : plan.otherEndpoints
     let store = HostStore(
       try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
@@ -202,14 +204,14 @@ struct HostChangeRunner {
       .acquireLock()
     let currentTable = try ClusterCommandLines(old, directory: directory).table
     var retainedTable = try ClusterCommandLines(new, directory: directory).table
-    // The host agent reads the address and the roles only when it starts.
+    // Always restart the host agent, because it reads the address and the roles only at startup.
     retainedTable.rows = try retainedTable.rows.filter { row in
       try row.isPod && currentTable[row.name] != nil
         || row.name != HostMembership.hostAgentName
           && RunningCommand(processes.process(row.name))?.hasSameFlags(of: row) == true
     }
     try directory.withFilesLocked { try files.write(retainedTable, of: new) }
-    // The supervisor drops the missing rows when it restarts.
+    // SIGHUP makes the supervisor reload, so that it stops supervising the removed rows.
     if let supervisor = try processes.supervisor() { try processes.signal(supervisor, .hangUp) }
     let stopped = currentTable.rows.filter { retainedTable[$0.name] == nil }
     for row in stopped where row.isPod {
@@ -246,7 +248,8 @@ struct HostChangeRunner {
     start.steps.printStep("files", "deleted the keys and data of the roles \(roles)")
   }
 
-  /// Returns the file of a role that is deleted last, so that the next start finishes the deletion.
+  /// Returns the file that is deleted last when a role is removed. If it still exists, the next
+  /// start completes the interrupted deletion.
   private static func lastDeletedFile(of role: HostRoles, _ host: Host, in directory: ClusterDirectory)
     -> String
   {

@@ -24,7 +24,8 @@ extension HostStore {
       throw HostChangeError.notRegistered(desired.name)
     }
     let dropped = current.roles.subtracting(desired.roles)
-    // A newer generation means that the host has made the change before a restore.
+    // Skip the check for a newer generation, which means that the host had already made this change
+    // before the store was restored.
     if dropped.contains(.node), desired.generation <= current.generation {
       try await requireUnused(node: desired.name)
     }
@@ -58,7 +59,8 @@ extension HostStore {
     }
   }
 
-  /// Throws if a member is down, because the store cannot add a member then.
+  /// Throws if a member is down, because the store can add a member only while all members are
+  /// running.
   private func requireAllMembersUp(_ access: StoreAccess) async throws {
     for member in try await client.memberList().members where !member.clientURLs.isEmpty {
       let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))

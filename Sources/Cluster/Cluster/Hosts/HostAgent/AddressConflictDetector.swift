@@ -3,7 +3,8 @@ import EventLoop
 import Linux
 import Netlink
 
-/// Detects by ARP whether another host on the link has one of some IPv4 addresses (RFC 5227).
+/// Uses ARP to detect whether another host on the link has any of the given IPv4 addresses (RFC
+/// 5227).
 final class AddressConflictDetector: EventSource {
   let link: NetworkLink
   private let addresses: Set<IPv4Address>
@@ -26,8 +27,8 @@ final class AddressConflictDetector: EventSource {
     try loop.register(socket.rawValue, .readable, self)
   }
 
-  /// Returns the addresses that other hosts have. Blocks for two seconds, which outlasts a move of
-  /// an address between two hosts.
+  /// Returns the addresses that other hosts are using. Blocks for two seconds, which is longer than
+  /// an address takes to move between hosts.
   static func addressesInUse(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address) throws
     -> Set<IPv4Address>
   {

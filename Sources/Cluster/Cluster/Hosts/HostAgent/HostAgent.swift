@@ -20,7 +20,7 @@ actor HostAgent: LoopActor {
   private let directory: ClusterDirectory
   private let logger: Logger
   private let updatePeers: VirtualIPElector.PeerUpdate?
-  /// The wall clock range in which the certificates need no check.
+  /// The wall clock period during which the certificates do not need to be checked.
   private var certificateIdlePeriod: Range<WallTime>?
   private var isStoppingHost = false
   private var latestRecords: ClusterRecords?
@@ -265,7 +265,8 @@ actor HostAgent: LoopActor {
         do {
           _ = try await store.commit(writes.flatMap(\.operations), ifUnchangedSince: records)
         } catch {
-          // The history still applies, and the next change or connection tries again.
+          // The local host history still enforces the removal. The write is retried after the next
+          // change or reconnection.
           logger.warn(
             "failed to save the list of removed hosts in the store; will retry",
             ["error": "\(error)"])
@@ -304,17 +305,19 @@ actor HostAgent: LoopActor {
 
   private func applySettings() async throws -> Duration? {
     guard let latestRecords else { return nil }
-    // The host's own report wakes this job, so a failed attempt would repeat without a pause.
+    // Delay retries. Saving this host's report triggers this job, so a failed attempt would
+    // otherwise repeat immediately.
     if Machine.now() < nextSettingsAttempt { return nextSettingsAttempt - Machine.now() }
     let update = try HostSettingsUpdate(directory: directory, loop: loop, logger: logger)
     if try await update.run(latestRecords) == .waiting {
       nextSettingsAttempt = Machine.now() + .seconds(5)
     }
-    // A user may remove an override at any time.
+    // Keep polling, because a user may remove a local override at any time.
     return Self.pollInterval
   }
 
-  /// A host that was unreachable during its removal can no longer read the store.
+  /// Stops this host if it was removed from the cluster. This is polled, because a host that was
+  /// unreachable during its removal can no longer read the store.
   private func checkRemoval() async throws -> Duration {
     let plan = try ClusterPlan.existing(in: directory)
     if try await HostRegistration(plan: plan, directory: directory, loop: loop).isRemoved() {

@@ -148,7 +148,7 @@ final class VirtualIPElector {
     ticks += 1
   }
 
-  /// Keeps the detector on the host's interface, which may be recreated.
+  /// Recreates the detector if the host's network interface was recreated.
   private func updateConflictDetector() {
     do throws(Errno) {
       let link = try virtualIP.hostLink()
@@ -180,7 +180,8 @@ final class VirtualIPElector {
 
   private func syncAddress() {
     do throws(Errno) {
-      // If a partition also blocks ARP, clients must prefer a holder that can reach the store.
+      // Keep announcing the address only while ready. If a partition also blocks ARP, clients must
+      // prefer the holder that can reach the store.
       let announces = isReady || ticks < Self.ticksPerProbe
       if election.isHolder {
         try virtualIP.assign(announces: announces)
@@ -218,7 +219,8 @@ final class VirtualIPElector {
     let checksStore =
       election.hasConflict || startedAt - lastStoreContact > Self.storeGracePeriod / 2
     Task(executorPreference: loop) { [probe, server, loop] in
-      // Some checks need a new connection, to detect a server that only serves its existing ones.
+      // Use a new connection for some checks, to detect a server that responds only on existing
+      // connections.
       let isServing = await (checksStore ? probe : probe.persistent).readiness(of: server) == .ready
       let hasStore =
         isServing && checksStore

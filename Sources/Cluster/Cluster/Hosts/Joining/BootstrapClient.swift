@@ -13,21 +13,21 @@ struct BootstrapClient {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// A bootstrap server whose CA has been verified against a token's pin.
+  /// A bootstrap server whose CA has been verified against the CA fingerprint in a join token.
   struct PinnedServer {
     let address: IPv4Address
     fileprivate let tls: TLSContext
   }
 
   private static let timeout = Duration.seconds(10)
-  /// Certificates are backdated by an hour, but leases and tokens need clocks that agree within
-  /// minutes.
+  /// The maximum clock difference between hosts. Certificates tolerate an hour, but leases and
+  /// tokens need clocks that agree within minutes.
   private static let clockSkewMax = Duration.seconds(300)
 
   // MARK: - With a token
 
-  /// Fetches the CA over an unverified connection, and accepts it only if it matches the token's
-  /// pin. No secret is sent before that.
+  /// Fetches the CA over an unverified connection, and accepts it only if it matches the
+  /// fingerprint in the token. No secret is sent before that check.
   func discoverServer(at name: String, for token: JoinToken) async throws -> PinnedServer {
     let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
     let offered = try Certificate.parseAll(inPEM: Bytes(response["authorities"]?.string ?? ""))
@@ -78,7 +78,7 @@ struct BootstrapClient {
 
   // MARK: - With the host's certificate
 
-  /// Renews all of the host's certificates with a new key, and returns their number.
+  /// Renews all of the host's certificates with a new key, and returns the number of certificates.
   func renewCertificates(_ plan: ClusterPlan) async throws -> Int {
     try await renewCertificates(plan, replacesCAs: false).count
   }

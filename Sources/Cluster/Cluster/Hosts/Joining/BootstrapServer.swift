@@ -14,7 +14,8 @@ import Transport
 /// The calls of a bootstrap server. Each is a JSON POST to `/v1/NAME`, and an error is `{"error":
 /// TEXT}`.
 enum BootstrapCall: String {
-  /// Returns the CA to any client, which checks it against a token's pin.
+  /// Returns the CA to any client. The client verifies it against the fingerprint in its join
+  /// token.
   case discover
   /// Returns the cluster's settings to a host with a token, for its preflight checks.
   case settings
@@ -151,7 +152,8 @@ struct BootstrapServer: Sendable {
     let seconds = try RestoreConflict(in: directory).restoreAge(at: Machine.wallTime())
     let age: JSONValue = seconds.map { .number(JSONNumber($0)) } ?? .null
     if try isRemoved(peer) {
-      // A removed host stops permanently, but the original of a restored cluster must not.
+      // Distinguish the two cases: a removed host stops permanently, but a server that was replaced
+      // by a restore may have to keep running.
       let isReplaced = peer.uids.contains(where: try ReplacedServers(in: directory).contains(uid:))
       return [
         "isRemoved": .bool(!isReplaced), "isReplaced": .bool(isReplaced), "restoreAgeSeconds": age,
@@ -178,7 +180,8 @@ struct BootstrapServer: Sendable {
         throw Rejection(message: "a token that replaces a host cannot change roles")
       }
     } else if desired.roles != current.roles {
-      // A restore may have undone the demotion of a host.
+      // Allow a change to a worker node without a token if the host had already made it, because a
+      // restore may have reverted the change.
       guard desired.roles == .node, desired.generation > current.generation else {
         throw HostChangeError.tokenRequired(desired.roles)
       }
@@ -222,7 +225,7 @@ struct BootstrapServer: Sendable {
   ) async throws -> JSONValue {
     let (joiningHost, grant) = try await authorizeJoin(body, store)
     let key = try Self.publicKey(in: body)
-    // A node gets a serving certificate for its name.
+    // Reject a name of the API servers, because the node would get a serving certificate for it.
     guard
       plan.membership?.apiNames.contains(where: { $0.lowercased() == joiningHost.name }) != true
         || joiningHost.roles.contains(.controlPlane)

@@ -56,7 +56,8 @@ private struct JoinOperation {
         "expected ADDRESS and TOKEN; run 'keelson token create' on a control plane "
           + "host to get them")
     }
-    // A command line is visible to all users of the host.
+    // "-" reads the token from standard input, because a command line is visible to all users of
+    // the host.
     let text = values.operands[1] == "-" ? readLine() ?? "" : values.operands[1]
     guard let token = JoinToken(text) else {
       throw InvalidFlagError(

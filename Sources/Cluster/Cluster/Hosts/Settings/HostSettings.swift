@@ -8,11 +8,13 @@ import NodeNetworkCore
 
 /// The keys of the cluster settings.
 enum SettingKey {
-  /// These are followed by the name of a flag. The value has one line for each use of the flag.
+  /// The key prefixes that are followed by a flag name. The value has one line for each occurrence
+  /// of the flag.
   static let (agentFlag, apiServerFlag) = ("agent-flag.", "apiserver-flag.")
   static let (quota, proxyMode) = ("quota-backend-bytes", "proxy-mode")
   static let (overlay, stubDomains) = ("overlay", "dns-stub-domain")
-  /// The settings whose flags accept their default, which is stored as an empty value.
+  /// The settings that can be set to their default explicitly. The default is stored as an empty
+  /// value.
   static let withDefaultValue = [proxyMode, overlay, stubDomains]
   static let (registries, scheduler) = ("registries.yaml", "scheduler.yaml")
   /// The files in the cluster directory, with the role that needs each.

@@ -36,14 +36,16 @@ struct HostSettingsUpdate {
     var attempt: HostAgentReport.State?
     if records.settings != nil {
       let (applied, values) = (try local.readAppliedSettings(), try local.values(in: plan))
-      // Other roles may need a file that this host has not received.
+      // Include the roles in the ID, because a new role may need a file that this host has not
+      // received.
       if applied.isCurrent(rollout.id + "/\(host.roles)", local: values) {
         (report.settingsID, report.state, report.reason) = (rollout.id, .applied, "")
         report.overrides =
           applied.settings.differences(with: values, inherited: applied.inherited).overrides
       } else if rollout.mayStart(host) {
         attempt = try await applySettings(updating: &report)
-        // The records were out of date. Saving their report could overwrite this host's failure.
+        // The records were out of date. Do not save a report that is based on them, because it
+        // could overwrite this host's failure report.
         if attempt == nil { return nil }
       }
     }
@@ -134,7 +136,8 @@ struct HostSettingsUpdate {
       if let running, try !running.hasSameFlags(of: row) || readsChangedFile(row) {
         _ = try await replacement.replace(running.process, by: row)
       } else {
-        // After an interruption, the component may be failing with the new settings.
+        // Wait for the component anyway. After an interrupted update, it may already have the new
+        // settings and be failing.
         try await ClusterReadiness(plan: plan, directory: directory, loop: loop).awaitProcess(
           row.name)
       }

@@ -147,7 +147,8 @@ private struct SettingsSession {
   let loop: EventLoop
   let store: HostStore
 
-  /// A running host takes the free lock within this time.
+  /// How long to wait for another host to take the settings lock. A running host takes it within
+  /// this time.
   private static let idleTimeout = Duration.seconds(8)
 
   init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop) throws {
@@ -195,7 +196,8 @@ private struct SettingsSession {
     guard !plan.nodeSettings.usesCNIPlugins else {
       throw CommandError("cannot change the overlay of a cluster that uses CNI plugins")
     }
-    // Releases that have test pods also support this setting.
+    // Releases that support test pods also support this setting, so `hasTestPods` serves as a
+    // version check.
     if let old = nodes.first(where: { $0.report?.hasTestPods == false }) {
       throw CommandError(
         "cannot change the overlay: \(old.name) runs an earlier release, or is only starting",

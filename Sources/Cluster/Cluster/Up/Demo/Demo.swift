@@ -23,7 +23,8 @@ struct ClusterDemo {
   private let runtime: RuntimeClass
 
   static let timeout = Duration.seconds(30)
-  /// A killed leader's lease lasts 10 s before a standby acts.
+  /// The timeout for a failover. A standby takes over only after the killed leader's 10 s lease has
+  /// expired.
   static let failoverTimeout = Duration.seconds(30)
 
   init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, steps: StepPrinter) {

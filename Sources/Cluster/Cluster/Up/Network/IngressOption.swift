@@ -81,7 +81,8 @@ struct IngressOption {
       metadata["name"] = .string(Self.key.name)
       metadata.editMember("annotations") {
         $0[IngressClasses.nodeSelector] = .string(selector)
-        // Another controller may be serving the Ingresses that name no class.
+        // Make this class the default only if no other class exists, because another controller may
+        // be serving the Ingresses that name no class.
         if view.objects(IngressClasses.kind).isEmpty {
           $0[IngressClasses.defaultClassAnnotation] = "true"
         }

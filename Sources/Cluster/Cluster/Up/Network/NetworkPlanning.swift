@@ -114,8 +114,9 @@ struct NetworkPlanner {
     return try overlapMessage(in: plan)
   }
 
-  /// Switches to a second default pod range. The host routes parts of the usual range to the first
-  /// cluster's additional nodes, and cannot see which addresses are in use there.
+  /// Switches to the second default pod range, because another cluster on this host uses the first.
+  /// The host routes parts of that range to the other cluster's additional nodes, and cannot tell
+  /// which addresses are in use there.
   private func avoidFirstClusterPodRange(_ settings: inout NodeSettings) throws {
     guard options.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
       try earlier?.nodeSettings.runtime != .containers || !isClusterRunning()

@@ -12,7 +12,8 @@ struct PodNetworkCheck {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  /// Whether the pods of other hosts are tested too. A start must not fail because of those.
+  /// Whether the pods of other hosts are tested too. This is off during a start, which must not
+  /// fail because of other hosts.
   var includesOtherHosts = false
 
   /// A connection that must succeed.
@@ -74,8 +75,8 @@ struct PodNetworkCheck {
       try ClusterCommandLines(plan, directory: directory).table[site.nodes[0]]?.command ?? []
     let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
     var settings = try flags.networkSettings()
-    // After a restart, NetworkPolicies may still apply to the old addresses of pods. Those are
-    // usually in the lower half of the range.
+    // Use the upper half of the range. After a restart, NetworkPolicies may still apply to the old
+    // addresses of pods, which are usually in the lower half.
     let range = settings.podRange
     settings.podRange = range.subnet(1, prefixLength: range.prefixLength + 1) ?? range
     let path = Self.workDirectory(directory, site: site.index)
@@ -122,7 +123,8 @@ struct PodNetworkCheck {
       ?? "a test pod reached \(pod), DNS and the API"
   }
 
-  /// Returns probes for up to three hosts that respond themselves and have test pods.
+  /// Returns probes for up to three other hosts that respond to a health request and have test
+  /// pods.
   private func otherHostProbes(from pod: TestPod) async throws -> [Probe] {
     guard includesOtherHosts, let round = try NetworkTestRound.all(of: plan, in: directory).first
     else { return [] }

@@ -27,7 +27,7 @@ struct ComponentFiles {
   func grantKeyOwnership() throws(Errno) {
     try allowListing(of: cluster.pki)
     var keys = namedFiles
-    // An add-on's kubeconfig names its keys.
+    // An add-on's keys are referenced in its kubeconfig, not on its command line.
     for name in paths(of: "kubeconfig").compactMap({ $0.split(byte: "/").dropLast().last }) {
       let directory = "\(cluster.pki)/addons/\(name)"
       keys += try Files.list(directory).map { "\(directory)/\($0)" }
@@ -84,7 +84,8 @@ struct ComponentFiles {
     try Files.setOwner(path, user: user.id, group: user.id)
   }
 
-  /// Rotation needs write access to the log's directory, and so to all files in it.
+  /// Gives the audit log and its directory to the component's user. Log rotation needs write access
+  /// to the directory, which affects all files in it.
   private func grantAuditLogAccess() throws {
     guard let path = auditLog, let name = path.split(byte: "/").last else { return }
     let directory = try resolvedDirectory(Files.directory(of: path))
@@ -117,7 +118,7 @@ struct ComponentFiles {
 
   // MARK: - The root directory
 
-  /// Adds the files to the root. Returns those of the user's files that it had to copy.
+  /// Adds the files to the private root. Returns the user-provided files that had to be copied.
   func addFiles(to root: borrowing PrivateRoot) throws -> [String] {
     var copies: [String] = []
     for path in namedInputs {
@@ -137,7 +138,7 @@ struct ComponentFiles {
       try root.addHostPath(path, isWritable: true)
     }
     for path in copies { try root.addFile(try Files.read(path), at: path) }
-    // A key that links to another disk is not in `pki`.
+    // Copy a key that is a symbolic link, because its target may be outside `pki`.
     for key in namedFiles
     where try isInPKI(key) && Files.status(key, followLinks: false).kind == .link {
       try root.addFile(try Files.read(key), at: try Self.resolvedPath(key))
@@ -147,7 +148,7 @@ struct ComponentFiles {
 
   private static func isReadableByAll(_ path: String) throws -> Bool {
     let directory = Files.directory(of: path)
-    // A link may lead to a directory that the root does not have.
+    // A symbolic link may point to a directory that is not in the private root.
     guard try directory == "/etc" || resolvedPath(path) == path else { return false }
     return try Files.status(path).mode & 0o004 != 0 && Files.status(directory).mode & 0o001 != 0
   }

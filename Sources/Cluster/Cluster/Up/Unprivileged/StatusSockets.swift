@@ -4,8 +4,9 @@ import Daemons
 import EventLoop
 import Linux
 
-/// Runs `keelson status` in the cluster supervisor for the dashboard and the monitor, which lack
-/// the privileges. There is one socket for each output format, so that root reads no request.
+/// Sockets through which the dashboard and the monitor, which are unprivileged, have the cluster
+/// supervisor run `keelson status`. There is one socket for each output format, so that the root
+/// process never parses a request.
 final class StatusSocketServer {
   private let directory: ClusterDirectory
   private let loop: EventLoop

@@ -17,7 +17,8 @@ public enum UnprivilegedStart {
     return arguments + (applies ? [flag, cluster.path] : [])
   }
 
-  /// Makes the change if the arguments have the flag, and returns them without it.
+  /// Switches to the unprivileged user if the arguments contain the flag. Returns the arguments
+  /// without the flag.
   public static func dropPrivileges(ifRequestedBy arguments: [String]) throws -> [String] {
     guard let index = arguments.dropLast().lastIndex(of: flag),
       arguments.first.flatMap(ComponentUser.init) != nil
@@ -31,7 +32,8 @@ public enum UnprivilegedStart {
     do {
       root = try preparePrivateRoot(files)
     } catch {
-      // An upgrade must not stop a cluster whose host cannot do this. `doctor` reports it.
+      // Keep running as root, so that an upgrade does not stop a cluster whose host does not
+      // support the switch. `keelson doctor` reports this.
       logger.warn(warning, ["reason": (error as? CommandError)?.message ?? "\(error)"])
       return rest
     }

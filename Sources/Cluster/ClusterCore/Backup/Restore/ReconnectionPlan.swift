@@ -2,7 +2,8 @@
 public enum ReconnectionPlan {
   public enum Step: Hashable, Sendable {
     case stopHost
-    /// The host agent may have written the old server list again before it stopped.
+    /// Fetches the server list again, because the host agent may have rewritten the old list before
+    /// it stopped.
     case fetchServers
     case moveMemberDataAside
     /// Restarts the host agent, and the processes that have the old server addresses.

@@ -1,15 +1,15 @@
 public import Base
 public import JSON
 
-/// One server's record of a conflict between a restored cluster and its original.
+/// One server's record of a conflict between a restored cluster and the original cluster.
 ///
-/// An original that has served since the restore has data and workloads that the copy lacks, so it
-/// keeps running, and both clusters report the conflict. Otherwise, the original stops. A cluster
-/// is serving if it has a quorum and a connected node.
+/// A cluster is serving if it has a quorum and a connected node. If the original has been serving
+/// since the restore, it has data and workloads that the restored cluster lacks, so it keeps
+/// running, and both clusters report the conflict. Otherwise, the original stops.
 public struct RestoreConflict: Hashable, JSONRecord {
   /// When this host last restored a backup.
   public var restored: WallTime?
-  /// When this host last saw its cluster serve.
+  /// When this host last observed that its cluster had a quorum and a connected node.
   public var lastServed: WallTime?
   /// The address of the restored host that replaced this one. While it is set, this host must not
   /// start.
@@ -17,8 +17,8 @@ public struct RestoreConflict: Hashable, JSONRecord {
   private var other: IPv4Address?
   private var otherSeen: WallTime?
 
-  /// A cluster that has started after the restore gets this long to receive the notice. It may
-  /// reach a quorum sooner, but that does not count as serving.
+  /// The time that a cluster which starts after the restore has to receive the `RestoreNotice`.
+  /// Reaching a quorum during this time does not count as serving.
   public static let startupPeriod = Duration.seconds(30)
   private static let observationTTL = Duration.seconds(30)
 
@@ -46,7 +46,8 @@ public struct RestoreConflict: Hashable, JSONRecord {
     return WallTime(milliseconds: now.milliseconds - age * 1000)
   }
 
-  /// Whether this host keeps running beside a cluster that was restored at `restore`.
+  /// Returns whether this host's cluster has been serving since the time `restore`, in which case
+  /// this host keeps running.
   public func hasServed(since restore: WallTime, bug: LifecycleBug? = nil) -> Bool {
     !bug.is(.restoreStopsServingCluster) && lastServed.map { $0 >= restore } == true
   }
@@ -63,7 +64,8 @@ public struct RestoreConflict: Hashable, JSONRecord {
 
   // MARK: - Both
 
-  /// Records that the other cluster is running. Most calls change nothing, to save disk writes.
+  /// Records that the other cluster is running. A recent record is not updated, to avoid disk
+  /// writes.
   public mutating func recordOtherCluster(at address: IPv4Address, now: WallTime) {
     if !wasOtherSeen(within: Self.observationTTL / 3, now) { (other, otherSeen) = (address, now) }
   }

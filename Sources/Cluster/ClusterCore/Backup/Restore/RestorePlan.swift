@@ -59,7 +59,8 @@ public enum RestorePlan {
     else { throw .clockIsBehind(created: manifest.created) }
     let isRepeated =
       observed.journal?.archive == manifest.identifier && observed.existingCluster != nil
-    // The cluster may already have accepted writes, which a second installation would discard.
+    // Do not install the data again, because that would discard writes that the cluster may already
+    // have accepted.
     if isRepeated, observed.journal?.isInstalled == true,
       !observed.bug.is(.restoreRepeatsInstallation)
     {
@@ -84,8 +85,8 @@ public enum RestorePlan {
     return steps + [.writeJournal(installed), .startCluster, .removeJournal]
   }
 
-  /// Returns the generation for the restored store's CAs. It is based on the clock, because hosts
-  /// may have CAs from after the backup, and replace them only with a later generation.
+  /// Returns the generation number for the restored store's CAs. It is based on the clock, because
+  /// hosts may have CAs that are newer than the backup, and accept only a higher generation.
   public static func caGeneration(after known: Int64, at now: WallTime) -> Int64 {
     max(min(known, .max - 1) + 1, now.milliseconds)
   }

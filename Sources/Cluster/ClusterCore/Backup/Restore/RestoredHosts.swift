@@ -7,10 +7,12 @@ public struct RestoredHosts: Hashable, Sendable {
   /// The host history, including the hosts that the restore removes.
   public private(set) var history: HostHistory
 
-  /// Adds a host that was not part of the cluster. It replaces all store and control plane hosts.
+  /// Creates the list for a restore on a new host, which replaces all store and control plane
+  /// hosts.
   ///
-  /// With the name of an old host, it takes over that host's Node and pod CIDR. Otherwise, it gets
-  /// the last unused pod CIDR, because hosts that joined after the backup have the first ones.
+  /// If the new host has the name of an old host, it takes over that host's Node and pod CIDR.
+  /// Otherwise, it gets the last unused pod CIDR, because hosts that joined after the backup have
+  /// the first ones.
   public init(new newHost: Host, history: HostHistory, podRange: IPv4Range)
     throws(RestoreRejection)
   {
@@ -27,7 +29,8 @@ public struct RestoredHosts: Hashable, Sendable {
     self.init(localHost: host, history: history, removesServers: true)
   }
 
-  /// Keeps a host of the cluster. Unless `removesServers` is set, the other hosts stay as well.
+  /// Creates the list for a restore on a host that is already in the cluster. The other hosts are
+  /// kept, except for the servers if `removesServers` is set.
   public init(existing host: Host, history: HostHistory, removesServers: Bool)
     throws(RestoreRejection)
   {
@@ -41,7 +44,7 @@ public struct RestoredHosts: Hashable, Sendable {
     var serving = localHost
     serving.isServing = true
     (self.localHost, self.history) = (serving, history)
-    // Each removal can reveal an earlier host of the same name.
+    // Repeat, because removing a host can reveal an earlier host with the same name in the history.
     while case let removed = self.history.includingMissing(HostList()).hosts.filter({
       $0.uid != localHost.uid && ($0.name == localHost.name || removesServers && $0.roles.isServer)
     }), !removed.isEmpty {
@@ -78,7 +81,8 @@ extension HostHistory {
     for host in hosts where !hasHost(named: host.name) { recordHosts(HostList([host]), removed: []) }
   }
 
-  /// Adds the hosts in this host's other files, and then the history in a backup.
+  /// Adds `hosts`, which come from this host's other files, and then the hosts in a backup's
+  /// history.
   public mutating func addUnknownHosts(_ hosts: [Host], backup: HostHistory) {
     addUnknownHosts(hosts, removed: backup.removed)
     addUnknownHosts(backup.includingMissing(HostList()).hosts)

@@ -6,7 +6,7 @@ import Base
 public struct BackupRetention: Hashable, JSONRecord {
   /// The newest backup at the previous decision.
   private var previous: String?
-  /// The last backup with a copy of each volume that `previous` lacks.
+  /// For each volume that `previous` lacks, the last backup that contains it.
   private var lastCopies: [String: String] = [:]
 
   public static let jsonDefaults = BackupRetention()
@@ -29,7 +29,8 @@ public struct BackupRetention: Hashable, JSONRecord {
     let retained = Set(lastCopies.values)
       .union(Self.lastBackupPerPeriod(settings.dailyRetention, ofPeriods: 1, among: names, series, newest))
       .union(Self.lastBackupPerPeriod(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest))
-    // After a restore on a new host, only a removed host's backups may have a missing volume.
+    // Keep the backups of removed hosts while a volume is missing. After a restore on a new host,
+    // they may have its only copy.
     return series.expiredBackups(
       among: names, newest: newest, retention: settings.retention,
       currentHosts: missingVolumes.isEmpty ? currentHosts : nil

@@ -21,7 +21,8 @@ public struct BackupSchedule: Hashable, JSONRecord {
   public enum Action: Hashable, Sendable {
     case wait
     case backUp
-    /// Upload this file. A new backup for each retry would make the older local backups expire.
+    /// Uploads an existing backup. Taking a new backup for each retry would cause the older local
+    /// backups to expire.
     case upload(path: String)
   }
 

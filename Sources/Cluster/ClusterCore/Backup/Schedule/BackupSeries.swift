@@ -8,8 +8,9 @@ public struct BackupSeries: Hashable, Sendable {
   public let prefix: String
   private let clusterID: String
 
-  /// A trial restore makes a second cluster with the same ID, which counts the hosts of the first
-  /// as removed. This minimum age protects their backups.
+  /// The minimum age at which the backups of a removed host expire. It protects the backups of the
+  /// original cluster after a test restore, which creates a second cluster with the same ID that
+  /// considers the original hosts removed.
   private static let removedHostAge = Duration.seconds(30 * 86_400)
 
   public enum Format: String, CaseIterable, Sendable {
@@ -23,7 +24,8 @@ public struct BackupSeries: Hashable, Sendable {
     case preUpgrade = "pre-upgrade"
   }
 
-  /// `clusterID` keeps apart clusters that share a directory or a bucket, and a host name.
+  /// `clusterID` distinguishes clusters that have the same host name and share a directory or a
+  /// bucket.
   public init(_ kind: Kind, host: String, clusterID: String) {
     prefix = "\(kind.rawValue)-\(host)-\(clusterID)-"
     self.clusterID = clusterID
@@ -41,10 +43,11 @@ public struct BackupSeries: Hashable, Sendable {
     return stems.first.flatMap { WallTime(basicFormat: $0) }
   }
 
-  /// Returns the files to delete after the backup `newest` has succeeded. It is never among them.
+  /// Returns the files to delete after the backup `newest` has succeeded. The result never includes
+  /// `newest`.
   ///
-  /// With `currentHosts`, the result includes the old backups of the cluster's removed hosts, if
-  /// this series has `retention` newer ones.
+  /// If `currentHosts` is given, the result includes the old backups of removed hosts, provided
+  /// that this series has `retention` newer backups.
   public func expiredBackups(
     among names: [String], newest: String, retention: Int, currentHosts: Set<String>? = nil
   ) -> [String] {

@@ -23,8 +23,8 @@ public struct BackupSettings: Hashable, Sendable {
   public var passphrase: Bytes?
   /// The location to which each backup is also uploaded.
   public var s3: S3Destination?
-  /// Whether `directory` and `s3` are ignored, because they may belong to the original of this
-  /// restored cluster.
+  /// Whether `directory` and `s3` are ignored. This is set after a restore, because the original
+  /// cluster may still be using them.
   public var isPaused = false
 
   public static let pauseMessage =

@@ -27,8 +27,9 @@ extension WallTime {
     self.init(basicFormat: String(time))
   }
 
-  /// Returns when a backup was taken. A copy has a later modification time, and a host with a
-  /// wrong clock can put a future time in the name.
+  /// Returns when a backup was taken: the earlier of the time in its name and its modification
+  /// time. Copying a file makes the modification time later, and a host with a wrong clock can put
+  /// a future time in the name.
   public static func creationTime(backupName name: String, modified: WallTime) -> WallTime {
     min(WallTime(backupName: name) ?? modified, modified)
   }

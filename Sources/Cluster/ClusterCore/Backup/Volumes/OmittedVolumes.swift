@@ -9,7 +9,8 @@ public struct OmittedVolumes: Hashable, JSONRecord {
   public private(set) var failure: String?
 
   private static let claimsMax = 10
-  /// With the value "true", it marks a PersistentVolume that the user backs up separately.
+  /// The annotation that, if set to "true", marks a PersistentVolume that the user backs up
+  /// separately.
   public static let annotation = "keelson.dev/external-backup"
 
   private init() {}

@@ -76,7 +76,8 @@ public enum HostChange {
       if let update = try addressUpdateStep(to: new, request, observed) {
         steps.append(update)
       } else {
-        // The store is down until this host starts, so its host agent updates the record then.
+        // The store is down until this host starts, so the host agent updates the record after the
+        // start.
         new.generation = max(old.generation, record.generation) + 1
       }
     } else if !request.changesAPIAddress {
@@ -116,7 +117,8 @@ public enum HostChange {
         return nil
       }
     }
-    // A firewall opens only the bootstrap port to an address that is not yet in the host list.
+    // Prefer a request to another control plane host, because a firewall opens only the bootstrap
+    // port to an address that is not yet in the host list.
     let isOnlyControlPlaneHost =
       new.roles.contains(.controlPlane)
       && servers.hosts(with: .controlPlane, excluding: new.name).isEmpty

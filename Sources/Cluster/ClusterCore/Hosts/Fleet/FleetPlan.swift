@@ -80,7 +80,8 @@ public struct FleetPlan: Sendable {
     for name in files.keys.sorted() where observed.files[name] != files[name] {
       changes.append(.copy(file: name, isMissing: observed.files[name] == nil))
     }
-    // The unit would create a single-host cluster, so it comes last.
+    // Enable the systemd unit last, because it would create a single-host cluster on a host that
+    // has no cluster yet.
     let isEnabled = observed.service.map { $0.unit == unit && $0.isEnabledAndActive } ?? true
     let service: [Change] = isEnabled ? [] : [.enableService]
     guard observed.hasCluster else {

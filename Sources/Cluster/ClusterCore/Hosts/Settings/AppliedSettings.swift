@@ -4,8 +4,9 @@ import Base
 public struct AppliedSettings: Hashable, JSONRecord {
   /// The last settings that were applied completely, without the contents of files.
   public private(set) var settings = ClusterSettings()
-  /// By key, the values that the host may have received from the cluster. There are several while
-  /// an update is in progress, so that an interruption does not turn one of them into an override.
+  /// For each key, the values that the host may have received from the cluster. During an update,
+  /// both the old and new values are listed, so that neither is mistaken for a local override after
+  /// an interruption.
   public private(set) var inherited: [String: [String]] = [:]
   public private(set) var isInProgress = false
 

@@ -51,7 +51,7 @@ struct DataLossCheck {
     let found =
       deleted.first(where: Self.hasData)
       ?? deleted.first { object in
-        // A controller can create its objects again.
+        // Ignore objects that a controller created, because it can recreate them.
         guard object.meta.controller == nil, let creation = creationEntry(of: object),
           !reader.index.origin(of: creation).isController
         else { return false }
@@ -82,7 +82,8 @@ struct DataLossCheck {
     return Array(found.dropFirst())
   }
 
-  /// A provisioner deletes a volume that is released, whichever claim is about to bind to it.
+  /// Returns a message if updating the volume would delete its data. A provisioner deletes a
+  /// released volume even if another claim is about to bind to it.
   private mutating func lossByUpdate(ofVolume live: StoredObject, to target: JSONObject) -> String?
   {
     let volume = CoreV1.PersistentVolume(target)
@@ -99,7 +100,8 @@ struct DataLossCheck {
     return nil
   }
 
-  /// An operator can delete claims when a count is lowered or an element is removed.
+  /// Returns a message if the update could make an operator delete claims, which it may do when a
+  /// count is lowered or a list element is removed.
   private func lossByOperator(of live: StoredObject, to target: JSONObject) -> String? {
     let reduced = FieldChange.declaredChanges(from: live.json, to: target).first {
       $0.path.hasPrefix(bytes: "spec.")
@@ -133,7 +135,8 @@ struct DataLossCheck {
     return surplus.map { "scaling it down deletes \(displayName(of: $0)), because of whenScaled: Delete" }
   }
 
-  /// Detects a claim that was deleted separately, whose name a new, empty claim would take.
+  /// Returns a message if one of the StatefulSet's claims was deleted separately and is not
+  /// restored, so that it would be replaced by a new, empty claim.
   private func missingClaimWarning(of set: AppsV1.StatefulSet, at key: ObjectKey) -> String? {
     let start = Int64(Int32(clamping: set.spec.ordinals?.start ?? 0))
     for template in set.spec.volumeClaimTemplates {

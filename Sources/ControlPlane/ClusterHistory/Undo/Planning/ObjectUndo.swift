@@ -20,7 +20,7 @@ struct ObjectUndo {
   private(set) var deletion: Entry?
   /// The owners that the object had, if an earlier undo has restored it.
   private(set) var formerOwners: [MetaV1.OwnerReference] = []
-  /// A deletion that is not selected, of an object that an undo has restored.
+  /// A later, unselected deletion of an object that an undo had restored.
   private(set) var repeatedDeletion: Entry?
   /// Descriptions of the unselected changes that the undo would overwrite.
   private(set) var conflicts: [String] = []
@@ -42,7 +42,8 @@ struct ObjectUndo {
     var rest = entries[...]
     while let entry = rest.popFirst() {
       if entry.operation == .create, selection.isMadeByThisUndo(entry) {
-        // Other objects may have had the name in between.
+        // Skip the unselected changes in between, which may belong to other objects with the same
+        // name.
         rest = rest.drop { !selection.includesChange($0) }
       }
       if entry.operation == .create, reader.undoTag(of: entry) != nil, let deletion = rest.first,
@@ -56,7 +57,7 @@ struct ObjectUndo {
             AnyKind.Object(try reader.storedObject($0)).metadata.ownerReferences
           }
           ?? []
-        // The object that this undo created already excludes the earlier changes.
+        // An object that this undo created already has the earlier changes reverted.
         if selection.isMadeByThisUndo(entry) { break }
       } else if selection.includesChange(entry) {
         try revert(entry)
@@ -68,8 +69,9 @@ struct ObjectUndo {
     if live == nil, target == nil { conflicts = [] }
   }
 
-  /// The field managers from before the changes, and those that others have applied since. Nil for
-  /// an object without server-side apply, because only that reports conflicts.
+  /// The field managers from before the selected changes, plus the server-side apply managers that
+  /// others have added since. Nil for an object that does not use server-side apply, because only
+  /// server-side apply reports conflicts.
   var managedFields: JSONValue? {
     let former = original.map(AnyKind.Object.init)?.metadata.managedFields ?? []
     guard former.contains(where: { $0.operation == "Apply" }) else { return .none }
@@ -102,7 +104,8 @@ struct ObjectUndo {
         let deleted = others.last(where: { !$0.operation.leavesActive })
       {
         recordConflict("deleted it", deleted)
-        // Later versions show whether a Job has finished, and which volume a claim had.
+        // Use the last version before the deletion, because it shows whether a Job has finished and
+        // which volume a claim had.
         target = try reader.versionReplaced(by: deleted).map(reader.storedObject)
         deletion = deleted
         return target == nil ? () : try revert(entry)
@@ -124,7 +127,8 @@ struct ObjectUndo {
     return nil
   }
 
-  /// A field that ends with its current value is not overwritten, whatever the steps in between.
+  /// Reports a conflict if the undo overwrites a later change. A field whose final value equals its
+  /// current value is not a conflict, regardless of intermediate values.
   private mutating func findOverwrittenFields() throws {
     guard let live, let target, !reversal.overwritten.isEmpty, let last = others.first else {
       return

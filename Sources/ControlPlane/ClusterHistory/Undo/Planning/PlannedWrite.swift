@@ -32,7 +32,7 @@ struct PlannedWrite {
 
   func undoStep(_ reader: HistoryReader) -> UndoStep {
     let apiVersion = (target ?? live?.json)?["apiVersion"]?.string ?? key.kind.apiVersion
-    // A stored value is not trusted to name a path.
+    // The stored `apiVersion` is not trusted, so it is escaped before it becomes part of a path.
     let version = PercentEncoding.encoded(String(apiVersion.split(byte: "/").last ?? ""))
     let root = key.kind.group.isEmpty ? "/api" : "/apis/\(key.kind.group)"
     let scope = key.namespace.isEmpty ? "" : "/namespaces/\(PercentEncoding.encoded(key.namespace))"

@@ -7,7 +7,8 @@ import Registry
 
 /// Compares workloads and claims with their state before the selected changes.
 struct ReadinessCheck {
-  /// Messages about objects that may still become ready, and about those that cannot.
+  /// Messages about objects that may still become ready. `problems` has those about objects that
+  /// cannot.
   private(set) var unready: [String] = []
   private(set) var problems: [String] = []
   /// The workloads that had ready pods.
@@ -58,8 +59,9 @@ struct ReadinessCheck {
       && ObjectMeta(of: object).annotations[ReplicaOverride.annotation] == nil
   }
 
-  /// A scale-down makes a pod the owner of its claims. Until the controller has reverted that, the
-  /// garbage collector can still delete them.
+  /// Reports a StatefulSet whose claims are still owned by its pods after a scale-down. Until the
+  /// controller has removed those owner references, the garbage collector can still delete the
+  /// claims.
   private mutating func checkClaims(ofStatefulSet key: ObjectKey) {
     let isPending = reader.request.view.objects(.persistentVolumeClaim, in: key.namespace).contains
     { claim in

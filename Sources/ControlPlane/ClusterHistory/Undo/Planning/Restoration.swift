@@ -19,7 +19,7 @@ struct ObjectRestoration {
   private let selection: ChangesToUndo
   private let deletion: HistoryIndex.Entry
 
-  /// A controller creates its objects of these kinds again.
+  /// The kinds whose objects are recreated by their controller.
   private static let regeneratedKinds: Set<Kind> = [.job, .pod, .replicaSet, .resourceClaim]
   private static let jobUIDLabels = ["controller-uid", "batch.kubernetes.io/controller-uid"]
   private static let selectedNode = "volume.kubernetes.io/selected-node"
@@ -111,7 +111,8 @@ struct ObjectRestoration {
 
   private var view: ClusterView { reader.request.view }
 
-  /// Whether the undo includes claims of this namespace, which need the data of its old UID.
+  /// Whether the undo includes claims in this namespace. Their data is retained under the
+  /// namespace's old UID.
   private var hasDeletedClaims: Bool {
     selection.firstEntries.keys.contains {
       $0.kind == .persistentVolumeClaim && $0.namespace == key.name
@@ -146,7 +147,8 @@ struct ObjectRestoration {
     return job.json
   }
 
-  /// The pod is scheduled again, unless it was created for one node.
+  /// Prepares a pod to be recreated. It is scheduled again, unless it was originally created with a
+  /// `nodeName`.
   private func adjustedPod(_ json: JSONObject) throws -> JSONObject {
     let creation = reader.index.versions(from: deletion).first { $0.operation == .create }
     var pod = CoreV1.Pod(json)
@@ -155,7 +157,8 @@ struct ObjectRestoration {
     return pod.json
   }
 
-  /// The Service keeps its addresses and node ports, unless another one has them by now.
+  /// Prepares a Service to be recreated. It keeps its addresses and node ports, unless another
+  /// Service now uses them.
   private mutating func adjustedService(_ json: JSONObject) -> JSONObject {
     var service = CoreV1.Service(json)
     let others = view.objects(.service).filter { $0.objectKey != key }.map {
@@ -207,7 +210,7 @@ struct ObjectRestoration {
     for annotation in Self.bindingAnnotations + [VolumeRecovery.annotation] {
       claim.metadata.annotations[annotation] = nil
     }
-    // The claim's user need not be allowed to read the volume; only its node is shown.
+    // The user may lack permission to read the volume, so only the volume's node is shown.
     let volumeKey = ObjectKey(.persistentVolume, name: name)
     let volume = CoreV1.PersistentVolume(try lastVersion(of: volumeKey) ?? JSONObject())
     let provisioner = volume.metadata.annotations["pv.kubernetes.io/provisioned-by"]

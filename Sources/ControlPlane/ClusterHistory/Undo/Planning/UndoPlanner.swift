@@ -66,7 +66,8 @@ struct UndoPlanner {
     guard !undo.isVersionMissing else {
       return plan.problems.append("\(title): the history does not have its earlier version")
     }
-    // The view keeps the last version that it could read.
+    // If the history has a newer version than the view, the stored value is unreadable: the view
+    // keeps the last readable version.
     if let last = reader.entry(of: key, at: reader.request.revision), last.operation.leavesActive,
       !last.isObserved, last.revision > view[key]?.modRevision ?? 0
     {
@@ -137,7 +138,8 @@ struct UndoPlanner {
     return object
   }
 
-  /// A released volume names the UID of its deleted claim, which keeps the new one from binding.
+  /// Reserves a retained volume for its restored claim. A released volume refers to the UID of its
+  /// deleted claim, which prevents the new claim from binding.
   private mutating func reserveVolume(_ stored: StoredObject, for claim: String) {
     let key = ObjectKey(.persistentVolume, name: stored.meta.name)
     guard
@@ -154,8 +156,9 @@ struct UndoPlanner {
     reservations[key] = PlannedWrite(key: key, live: stored, target: volume.json)
   }
 
-  /// Adds the owners that are restored after the object, and updates the references that the undo
-  /// adds. The garbage collector would delete an object whose owner has another UID by now.
+  /// Returns the object with references to the owners that were restored after it, and with current
+  /// UIDs in the references that the undo adds. The garbage collector would delete an object that
+  /// refers to an owner's old UID.
   private func withCurrentOwners(_ target: JSONObject, _ undo: ObjectUndo) -> JSONObject {
     var object = AnyKind.Object(target)
     let desired = object.metadata.ownerReferences

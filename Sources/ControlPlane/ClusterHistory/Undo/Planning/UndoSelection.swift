@@ -62,7 +62,8 @@ struct ChangesToUndo {
     return (deletions.min() ?? first) - 1
   }
 
-  /// Returns the versions of an object before all selected changes, and before its own.
+  /// Returns two versions of an object: the one before all selected changes, and the one at
+  /// `revisionBefore(key)`.
   func versionsBefore(_ key: ObjectKey) -> [Entry] {
     [firstRevision - 1, revisionBefore(key)].compactMap { reader.entry(of: key, at: $0) }.filter(
       \.operation.leavesActive)
@@ -248,7 +249,8 @@ struct ChangesToUndo {
     }
     guard let first = deletions.map(\.revision).min() else { return }
     let collector = WriteOrigin.clientName(ofController: "garbage-collector")
-    // By operator and namespace: the last write to a selected object that is being deleted.
+    // The revision of the last write to a selected object that is being deleted, for each pair of
+    // operator and namespace.
     var finalizations: [[Bytes]: Int64] = [:]
     // After this time, only the garbage collector's deletions are read to find their owners.
     var cleanupEnd = Int64.min
@@ -313,8 +315,9 @@ struct ChangesToUndo {
 extension HistoryReader {
   func undoTag(of entry: Entry) -> UndoTag? { UndoTag.parse(index.origin(of: entry).client) }
 
-  /// Whether an entry can be undone. Only the first write of a deletion can. The deletion of a
-  /// managed pod cannot, because its controller replaces it.
+  /// Whether an entry can be undone. For a deletion that takes several writes, only the first can
+  /// be undone. The deletion of a managed pod cannot be undone, because its controller replaces the
+  /// pod.
   func isUndoable(_ entry: Entry) -> Bool {
     guard isChange(entry), let key = key(of: entry) else { return false }
     return entry.operation.leavesActive

@@ -6,7 +6,8 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// The ReplicaSets or the revision that a deleted workload needs to run its earlier pods again.
+/// The ReplicaSets or the ControllerRevision that a deleted workload needs in order to run its
+/// earlier pods again.
 ///
 /// They are created first and without an owner, and the restored workload adopts them.
 struct UnfinishedRollout {

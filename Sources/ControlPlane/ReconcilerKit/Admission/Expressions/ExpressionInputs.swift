@@ -95,8 +95,9 @@ struct ExpressionEvaluator {
     return found.sorted()
   }
 
-  /// A variable whose evaluation failed is left unset, so its error only counts if the expression
-  /// actually reads it, as `has(object.data) && variables.size > 0` expects.
+  /// Evaluates an expression. A variable whose evaluation failed is left unset, so its error is
+  /// reported only if the expression actually reads it. Guarded expressions such as
+  /// `has(object.data) && variables.size > 0` rely on this.
   private mutating func evaluate(_ source: AdmissionExpression) -> Result<Value, CELRuntimeError> {
     guard let expression = source.expression else {
       return .failure(.failed(source.compileError?.text ?? ""))

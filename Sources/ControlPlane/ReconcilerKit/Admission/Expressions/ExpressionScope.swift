@@ -34,7 +34,8 @@ struct ExpressionScope {
   mutating func declareVariablesObject() { declared["variables"] = Self.variablesType([:]) }
 
   mutating func declare(variable name: String, _ type: CELType, at index: Int) {
-    // Otherwise the old type would share the dictionary, and each variable would copy it.
+    // Release the old type first. Otherwise it would share the dictionary, which would be copied
+    // for each new variable.
     declared["variables"] = nil
     variableTypes[name] = type
     declared["variables"] = Self.variablesType(variableTypes)

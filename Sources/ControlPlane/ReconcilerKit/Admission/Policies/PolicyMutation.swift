@@ -34,7 +34,8 @@ public struct PolicyMutation: Sendable {
     }
     let result = try isJSONPatch ? patch(object, by: change) : merge(change, into: object, of: kind)
     let type = kind.isCustom ? nil : Schema.kubernetes.type(of: kind)
-    // Otherwise a misspelled field, such as a security setting, would be dropped silently.
+    // Reject unknown fields. Otherwise a misspelled field, such as a security setting, would be
+    // dropped silently.
     if let type, let mutated = result.object, SchemaValidator.pruned(mutated, type: type) != mutated,
       SchemaValidator.pruned(object, type: type) == object
     {
@@ -56,7 +57,7 @@ public struct PolicyMutation: Sendable {
     do {
       return try JSONPatch(operations).apply(to: .object(object))
     } catch {
-      // A failed `test` operation makes the patch conditional.
+      // A failed `test` operation is not an error: the patch is skipped.
       switch error {
       case .failed(_, .testFailed): return .object(object)
       case .failed(let index, _), .malformed(let index, _), .unknownOperation(let index, _):

@@ -54,7 +54,8 @@ public enum PolicyTypeCheck {
     kind.custom?.version.expressionType ?? celType(of: Schema.kubernetes.type(of: kind))
   }
 
-  /// A recursive type is `dyn` from its second occurrence on.
+  /// Converts a schema to a CEL type. Where a type is nested within itself, the nested occurrence
+  /// is `dyn`.
   private static func celType(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
     guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
     var fields: [String: CEL.CELType] = [:]

@@ -6,9 +6,11 @@ struct SchedulerProfile {
   var weights: [ScorePlugin: Int64] = [:]
   var resources = ResourceScores()
   var spreading = SpreadScores.DefaultMaxSkews()
-  /// The score weight toward existing pods whose required affinity matches the pod.
+  /// The score weight for each existing pod whose required affinity matches the pod being
+  /// scheduled.
   var hardPodAffinityWeight: Int64 = 1
-  /// 1...100, or 0 for a percentage that decreases with the cluster size.
+  /// The percentage of nodes to score: 1...100, or 0 for a percentage that decreases with the
+  /// cluster size.
   var percentageOfNodesToScore = 0
   var preempts = true
 

@@ -1,14 +1,16 @@
 import Base
 
-/// The cost limit for the search for one pod's devices, in CEL cost units.
+/// The cost limit for finding one pod's devices, in CEL cost units.
 ///
-/// Each node adds an allowance that ordinary claims do not exceed. All nodes share a reserve, whose
-/// use delays the namespace's next pods (`DeviceBackoff`).
+/// Each node adds an allowance that is enough for ordinary claims. Any cost beyond that comes from
+/// a reserve shared by all nodes. Using the reserve delays the namespace's next pods
+/// (`DeviceBackoff`).
 final class DeviceSearchBudget {
   private var allowance = 0
   private(set) var usedReserve = 0
 
-  /// About half a second, and the cost limit of one selector in Kubernetes.
+  /// The size of the shared reserve. It takes about half a second to use, and equals Kubernetes'
+  /// cost limit for one selector.
   private static let reserve = 1_000_000
   private static let allowancePerPod = 20_000
   private static let allowancePerNode = 1000
@@ -33,15 +35,16 @@ final class DeviceSearchBudget {
   }
 }
 
-/// Delays the pods with ResourceClaims of a namespace whose searches have used the reserve, so that
-/// they take at most about a tenth of the scheduler's time.
+/// Delays the pods with ResourceClaims in a namespace whose device searches have used the reserve
+/// of `DeviceBudget`, so that those searches take at most about a tenth of the scheduler's time.
 struct DeviceSearchBackoff {
-  /// For each namespace, the time in milliseconds until which its share is used.
+  /// For each namespace, the wall time in milliseconds until which it has used up its share of the
+  /// scheduler's time.
   private var usedUntil: [String: Int64] = [:]
 
   private static let costPerMillisecond: Int64 = 200
   private static let burstMilliseconds: Int64 = 1000
-  /// A longer delay means that the clock was set back.
+  /// The maximum delay. A longer one means that the clock was set back, and is ignored.
   private static let delayMillisecondsMax: Int64 = 600_000
 
   mutating func charge(_ cost: Int, to namespace: String, now: WallTime) {

@@ -47,7 +47,7 @@ struct OfferedDevice {
 
 /// The devices of a view. Each pool is read once, when it is first needed.
 final class DeviceInventory {
-  /// The amounts of counters that stored claims leave, in thousandths.
+  /// The counter amounts that are not consumed by stored claims, in thousandths.
   private(set) var freeCounters: [OfferedDevice.ID: Int128] = [:]
   private let view: ClusterView
   private var pools: [ObjectGroup: [OfferedDevice]] = [:]

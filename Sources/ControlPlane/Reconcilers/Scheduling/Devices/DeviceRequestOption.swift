@@ -39,7 +39,7 @@ struct DeviceRequestOption {
     (hasAdminAccess, tolerations) = (request.adminAccess == true, request.tolerations)
     (classConfig, capacity) = (deviceClass.config, request.capacity?.requests ?? .empty)
     let texts = (deviceClass.selectors + request.selectors).map { $0.cel?.expression ?? "" }
-    // Compiling a byte takes about as long as two units of cost.
+    // Compiling one byte of an expression takes about as long as two CEL cost units.
     guard budget.trySpend(texts.reduce(0) { $0 + 2 * $1.utf8.count }) else {
       throw UnschedulableError(message: DeviceSearchBudget.message)
     }

@@ -36,7 +36,7 @@ struct DeviceSearch {
     let device: OfferedDevice
   }
 
-  /// The API's limit for one claim.
+  /// The maximum number of devices in one claim, as the API defines it.
   private static let devicesPerClaimMax = 32
   /// The limit for a pod's requests and for its devices. It bounds the recursion.
   static let podMax = 128

@@ -14,7 +14,7 @@ struct ResourceScores: Equatable {
     case ratio([ShapePoint])
   }
 
-  /// Both numbers are in the unit of scores.
+  /// A point of the RequestedToCapacityRatio function. Both values range from 0 to `Score.max`.
   struct ShapePoint: Hashable {
     let utilization: Int64
     let score: Int64

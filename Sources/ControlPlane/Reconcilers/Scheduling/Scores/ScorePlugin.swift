@@ -26,7 +26,7 @@ enum Score {
   static func proportionalScore(_ part: Int64, of total: Int64) -> Int64 {
     guard total > 0 else { return 0 }
     let bounded = Swift.min(Swift.max(0, part), total)
-    // The product of two such numbers may need more than 64 bits; the share never does.
+    // The intermediate product may need more than 64 bits, but the result never does.
     return total.dividingFullWidth(bounded.multipliedFullWidth(by: max)).quotient
   }
 }

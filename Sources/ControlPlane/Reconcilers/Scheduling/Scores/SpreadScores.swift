@@ -47,8 +47,8 @@ struct SpreadScores {
     columns.append((domains.map { $0.map { counts[$0] ?? 0 } }, distinct, maxSkew))
   }
 
-  /// Kubernetes' formula: each pod weighs the logarithm of the number of domains plus two, and a
-  /// larger `maxSkew` reduces the differences. Nil without a constraint.
+  /// The score of each candidate, or nil if there is no constraint. As in Kubernetes, each pod has
+  /// the weight `log(domains + 2)`, and a larger `maxSkew` reduces the differences between nodes.
   var scores: [Int64]? {
     guard let count = columns.first?.counts.count else { return nil }
     var sums = [Double?](repeating: 0, count: count)

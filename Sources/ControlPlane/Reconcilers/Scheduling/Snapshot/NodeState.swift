@@ -93,7 +93,7 @@ struct NodeState {
 
   private func index(of pod: StoreKey) -> Int? {
     guard case .object(let key) = pod else { return nil }
-    // The name distinguishes nearly all pods, and is compared without copying the key.
+    // Compare the name first: it distinguishes nearly all pods, and needs no copy of the key.
     return assignedPods.indices.last {
       assignedPods[$0].name == key.name && assignedPods[$0].pod.key == pod
     }

@@ -22,7 +22,8 @@ struct SchedulerSnapshot {
   /// The last readable state of the pods whose keys are unreadable. They keep running.
   private var unreadablePods: [StoreKey: AssignedPod] = [:]
   private(set) var version = 0
-  /// The node indexes of the latest changes. The last one has the number `version`.
+  /// The indexes of the most recently changed nodes, one for each change. The last entry
+  /// corresponds to `version`.
   private var journal: [Int] = []
 
   /// The number of sibling pods per node and per zone.

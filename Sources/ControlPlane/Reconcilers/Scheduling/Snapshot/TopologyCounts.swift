@@ -8,8 +8,8 @@ struct TopologyCounts {
   private(set) var spreads: [SpreadConstraintCounts] = []
   private(set) var domainCounts: [DomainCounts] = []
 
-  /// The relation to other pods in the same domain. A domain is the set of nodes that share a label
-  /// value.
+  /// How other pods in the same domain relate to this pod. A domain is the set of nodes that share
+  /// a label value.
   enum RelationKind {
     /// They match all of the pod's required affinity terms.
     case affinity
@@ -57,8 +57,8 @@ struct TopologyCounts {
 
   var requiredAffinity: [ParsedPodAffinityTerm] { own.interPodTerms?.requiredAffinity ?? [] }
 
-  /// Whether no pod matches the required affinities yet but the pod itself does, so that it may be
-  /// the first.
+  /// Whether the pod may be placed as the first of its group: no existing pod matches its required
+  /// affinity terms, but the pod itself does.
   var mayBeFirst: Bool {
     domainCounts.allSatisfy { $0.role != .affinity || $0.byDomain.isEmpty }
       && requiredAffinity.allSatisfy { selects($0, own) }

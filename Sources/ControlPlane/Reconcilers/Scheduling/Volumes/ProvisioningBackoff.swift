@@ -5,7 +5,8 @@ import ReconcilerKit
 /// Delays the choice of a node for claims whose provisioner keeps rejecting nodes. Without
 /// it, the scheduler and the provisioner would call the storage system in a tight loop.
 struct ProvisioningBackoff {
-  /// `due` is nil until a plan has seen the last rejection.
+  /// The number of rejections of each claim, and the time of its next attempt. `due` is nil until a
+  /// plan has seen the last rejection.
   private var rejections: [ObjectKey: (count: Int, due: WallTime?)] = [:]
 
   mutating func update(old: StoredObject?, new: StoredObject?) {

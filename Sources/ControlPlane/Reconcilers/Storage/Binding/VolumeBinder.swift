@@ -30,7 +30,7 @@ public struct VolumeBinder: Reconciler {
     switch key.kind {
     case .persistentVolumeClaim: return [.object(key)] + memberKeys(.volumes(referencing: key))
     case .persistentVolume:
-      // A free volume's own plan looks for a claim, so the unbound claims are not queued.
+      // The unbound claims are not queued, because reconciling a free volume searches for a claim.
       let candidates: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
       return [.object(key)] + memberKeys(.claims(referencing: key.name)) + candidates
     case .storageClass: return memberKeys(.unboundClaims)

@@ -11,7 +11,7 @@ struct VolumeReleasePlanner {
 
   var plan: ReconcilePlan {
     let claim = volume.reservingClaim(in: view)
-    // The claim's own plan binds the two.
+    // Reconciling the claim completes the binding.
     if claim?.volumeName == volume.name { return .nothing }
     if volume.claimUID.isEmpty { return planGuardedWrite(volume.phaseUpdateIntent(to: "Available", at: now)) }
     guard let claim else { return planRelease() }

@@ -52,7 +52,8 @@ public struct AttachDetachReconciler: Reconciler {
     return keys
   }
 
-  /// No PersistentVolume can have this key, because the name contains a slash.
+  /// Returns the work key for a CSI volume. It cannot collide with a real PersistentVolume, because
+  /// its name contains a slash.
   private static func workKey(_ volume: CSIVolumeID) -> WorkKey {
     .object(ObjectKey(.persistentVolume, name: volume.uniqueName))
   }

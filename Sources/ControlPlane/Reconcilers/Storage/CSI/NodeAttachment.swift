@@ -52,7 +52,8 @@ struct NodeVolumeAttachment {
     phase = Phase(operation.entry)
     let driver = view[ObjectKey(.csiDriver, name: id.driver)].map { StorageV1.CSIDriver($0).spec }
     let required = driver?.attachRequired ?? true
-    // A pod can be created before the CSIDriver that disables the attach step.
+    // Do not use the recorded value while attaching, because a pod can be created before the
+    // CSIDriver that disables the attach step.
     let recorded = phase == .attaching ? nil : operation.entry?.json[Self.attachesField]?.bool
     requiresAttach = recorded ?? required
   }

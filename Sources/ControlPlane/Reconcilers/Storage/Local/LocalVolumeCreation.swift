@@ -28,8 +28,8 @@ struct LocalVolumeCreation {
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
     var request = LocalVolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwnerUID(in: view))
-    // A quota may be added while the node is working, and the result must match the desired state
-    // that the node received.
+    // Once the request has been sent, keep its setting. A quota may be added while the node is
+    // creating the volume, and the result must match the desired state that the node received.
     if case .create(let bytes) = operation.desired {
       request.isUnlimited = bytes == DesiredVolumeState.unlimitedBytes
     } else if claim.meta.annotations[DesiredVolumeState.unlimitedAnnotation] == "true" {
@@ -56,7 +56,8 @@ struct LocalVolumeCreation {
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
       return planGuardedWrites([operation.desiredStateIntent(request.desiredState)], event: event)
     }
-    // Until the node is tainted as well, the scheduler could choose it again.
+    // Reschedule only once the node is also tainted. Before that, the scheduler could choose it
+    // again.
     let isTainted =
       node.node?.taints.contains { $0.key == "node.kubernetes.io/unreachable" } == true
     if node.node?.isReady != true, isTainted, view[.heartbeat(location.node)] == nil {
@@ -85,7 +86,7 @@ struct LocalVolumeCreation {
   /// Removes the selected-node annotation, so that the scheduler chooses again. If it chooses the
   /// same unresponsive node, the claim waits for the pending deletion, which prevents a loop.
   private func planRescheduling(_ request: LocalVolumeRequest, because state: String) -> ReconcilePlan {
-    // No other node has the data.
+    // A volume that is being recovered cannot be rescheduled, because no other node has its data.
     if case .recover = request.desiredState {
       return .recording([request.makeFailureEvent("node \"\(location.node)\" \(state)")], in: view)
     }
@@ -112,7 +113,8 @@ struct LocalVolumeCreation {
       ? .waiting(for: entryRevision) : planGuardedWrites([operation.desiredStateIntent(.deleteIfEmpty)])
   }
 
-  /// Returns a plan that is guarded by the Event's claim and that claim's namespace.
+  /// Returns a plan that requires the PersistentVolume, the claim that the Event is about, and that
+  /// claim's namespace to be unchanged.
   private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil) -> ReconcilePlan {
     let claim = VolumeClaim(event?.regarding).map {
       [Guard.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]

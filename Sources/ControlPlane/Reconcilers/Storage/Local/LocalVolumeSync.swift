@@ -19,7 +19,8 @@ struct LocalVolumeSyncPlanner {
     if let claim, claim.volumeName == volume.name {
       return planOwnerUpdate(of: claim) ?? planRetention(for: claim)
     }
-    // A claim that was bound to the volume retains it, regardless of the `claimRef`.
+    // Keep the volume while a claim that was bound to it exists, regardless of the volume's
+    // `claimRef`.
     let referencingClaims = view.members(of: .claims(referencing: volume.name)).compactMap(
       VolumeClaim.init)
     if referencingClaims.contains(where: \.wasBound) { return planRetention(for: nil) }

@@ -10,8 +10,8 @@ struct SchedulingDryRun {
   let filters: NodeFilters
   /// The nodes that the pod may use, sorted by name.
   let nodes: [NodeState]
-  /// How many pods of the pod's group must be scheduled together, and how many of the others fit in
-  /// the snapshot.
+  /// The pod's group: its name, how many more pods must be scheduled together, and how many of the
+  /// other pods fit in the snapshot.
   let group: (name: String, needed: Int64, held: Int64)?
   let profile: SchedulerProfile
 
@@ -36,7 +36,8 @@ struct SchedulingDryRun {
     nodes = pinned.map { [$0] } ?? snapshot.nodes.sorted { $0.name < $1.name }
   }
 
-  /// Assumes the other pods that must start with this one, as far as they fit.
+  /// Reserves capacity in the snapshot for the other pods that must start with this one, as far as
+  /// they fit.
   private static func assumeGroupMembers(
     of pod: StoredObject, in snapshot: inout SchedulerSnapshot, _ view: ClusterView
   ) -> (name: String, needed: Int64, held: Int64)? {

@@ -27,7 +27,8 @@ struct SchedulingSuggestions {
 
   // MARK: - Changes to the pod
 
-  /// By default, a node counts as an empty domain even if its taint excludes the pod.
+  /// Suggests `nodeTaintsPolicy: Honor`. By default, a node counts as an empty topology domain even
+  /// if its taint excludes the pod.
   private var spreading: String? {
     var changed = CoreV1.Pod(dryRun.pod)
     var constraints = changed.spec.topologySpreadConstraints
@@ -57,8 +58,8 @@ struct SchedulingSuggestions {
 
   // MARK: - Removing other pods
 
-  /// A rolling update that may not stop an old pod first can wait forever for the capacity that the
-  /// old pods use.
+  /// Suggests a larger `maxUnavailable`. A rolling update that may not stop an old pod first can
+  /// wait forever for the capacity that the old pods use.
   private var rollout: String? {
     guard let set = dryRun.pod.meta.controller.flatMap({ view.object(uid: $0.uid) }),
       let owner = set.meta.controller.flatMap({ view.object(uid: $0.uid) }),
@@ -196,7 +197,7 @@ struct SchedulingSuggestions {
       key: node.object.key, json: fields.json, createRevision: 0, modRevision: 0)
     var (snapshot, filters) = (dryRun.snapshot, dryRun.filters)
     snapshot.update(old: node.object, new: changed, in: view)
-    // The view does not contain assumed pods.
+    // Add the assumed pods again, because the view does not contain them.
     for assigned in node.assignedPods where assigned.node.isEmpty {
       guard let nodeIndex = snapshot.nodeIndexes[node.name] else { break }
       snapshot.remove(assigned.pod.key, at: nodeIndex)

@@ -62,7 +62,8 @@ final class HostProcessDriver: ContainerDriver {
     let launch = try withHostFailure(to: "start \(command[0])") { () throws(Errno) in
       try self.launch(command, stdio) { specification throws(Errno) in
         var specification = specification
-        // On a host without cgroups, a later supervisor could not find the process.
+        // Kill the process when this supervisor exits, because on a host without cgroups a later
+        // supervisor could not find it.
         specification.deathSignal = .kill
         return try OOMScore.spawn(specification, score: oomScore).pid
       }

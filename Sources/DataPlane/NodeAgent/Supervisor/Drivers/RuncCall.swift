@@ -81,7 +81,8 @@ final class RuncInvocation {
     specification.arguments += ["--log", path + "/log", "--log-format", "json"] + command
     specification.descriptors = descriptors
     specification.environment = Self.environment
-    // It must not continue to create what the next pod supervisor removes.
+    // Kill runc if this supervisor exits, so that it does not keep creating resources while the
+    // next supervisor removes them.
     specification.deathSignal = .kill
     let runc = try Process.spawn(specification)
     let timer = context.loop.schedule(after: .seconds(Self.timeoutSeconds)) { [self] in

@@ -43,8 +43,8 @@ final class RuncDriver: ContainerDriver {
       throw HostFailure(
         "unknown stop signal \"\(oci.stopSignal)\": use a signal name such as SIGTERM")
     }
-    // runc creates mount points with the inherited umask, and every user must be able to traverse
-    // them.
+    // Set the umask, because runc creates mount points with the inherited one, and every user must
+    // be able to traverse them.
     FileCreationMask.set(0o022)
     // Tools that read a pod's status expect 64 hexadecimal digits.
     id = (0..<4).map { _ in Hex.zeroPadded(Machine.randomUInt64()) }.joined()

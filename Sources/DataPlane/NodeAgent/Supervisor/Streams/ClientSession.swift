@@ -19,7 +19,7 @@ protocol StreamTarget: AnyObject {
 ///     opening --open--> waiting --targetIsReady--> streaming --finish--> finished --> closed
 final class ClientSession: TCPConnectionDelegate {
   private(set) var request: StreamRequest?
-  /// Set by the code that serves the request.
+  /// The process that this session is connected to. The code that serves the request sets it.
   var target: (any StreamTarget)?
   private let port: SupervisorStreamListener
   private var connection: TCPConnection?
@@ -133,7 +133,8 @@ final class ClientSession: TCPConnectionDelegate {
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
-    // A command that is still starting must get the frames that have arrived.
+    // Do not detach while the command is still starting, because it must get the frames that have
+    // already arrived.
     if stage != .waiting { detachFromTarget() }
     port.sessionClosed()
   }

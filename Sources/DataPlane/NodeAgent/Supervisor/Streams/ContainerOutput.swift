@@ -14,9 +14,11 @@ final class ContainerOutput: EventSource {
   private enum State { case reading, paused, closed }
 
   private static let readBytes = 16 << 10
-  /// No pipe holds more, so any further data comes from a writer that outlives the process.
+  /// The maximum number of bytes to drain. No pipe holds more, so any further data comes from a
+  /// writer that outlives the process.
   private static let drainBytesMax = 1 << 20
-  /// Discarding is rate-limited, because its CPU time is not charged to the pod.
+  /// The rate limit for discarding output. It is needed because the CPU time for discarding is not
+  /// charged to the pod.
   private static let discardBurst = (bytes: 256 << 10, pause: Duration.milliseconds(20))
 
   init(

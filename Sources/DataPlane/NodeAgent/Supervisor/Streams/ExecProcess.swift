@@ -61,7 +61,8 @@ final class ExecProcess: StreamTarget {
     self.pid = pid
     context.children.watch(pid) { [self] exit in
       self.pid = nil
-      // Its background processes may keep its streams open forever.
+      // Do not wait for EOF, because the command's background processes may keep its streams open
+      // forever.
       for output in outputs { output.drainAndDiscardRest() }
       session?.finish(.exited(code: exit.shellCode))
     }

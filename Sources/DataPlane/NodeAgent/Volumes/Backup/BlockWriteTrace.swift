@@ -5,7 +5,8 @@ import Linux
 struct TracefsDirectory {
   let path: String
 
-  /// Instances are global, and a host can have several nodes.
+  /// The prefix of this node's instance names. It is needed because trace instances are global, and
+  /// a host can have several nodes.
   private var prefix: String { "keelson-\(CRC32C.checksum(Bytes(path)))-" }
 
   func makeInstance(_ name: String) throws(Errno) -> String {
@@ -35,9 +36,10 @@ final class BlockWriteTrace: Sendable {
   private let state: Guarded<State>
 
   private struct State {
-    /// Nil if events were lost.
+    /// The blocks that were written, or nil if trace events were lost.
     var blocks: BlockSet?
-    /// The device's count of written sectors, as far as the events account for it.
+    /// The value that the device's counter of written sectors should have, according to the trace
+    /// events read so far.
     var sectors: UInt64
   }
 
@@ -45,12 +47,12 @@ final class BlockWriteTrace: Sendable {
   init(device: String, sizeBytes: UInt64, in directory: TracefsDirectory) throws(Errno) {
     let block = "/sys/block/" + device
     let numbers = Files.readKernelFile(block + "/dev").split { !$0.isNumber }.compactMap { UInt32($0) }
-    // Without the statistics, nothing would show that events are missing.
+    // I/O statistics are required, because lost trace events cannot be detected without them.
     guard numbers.count == 2, Files.readKernelFile(block + "/queue/iostats").hasPrefix("1") else {
       throw .notFound
     }
     let (instance, event) = (try directory.makeInstance(device), "events/block/block_rq_complete")
-    // The context has the name of a process, which a pod can choose.
+    // Disable `context-info`, because it contains the process name, which a pod controls.
     let settings = [
       ("buffer_size_kb", "1024"), ("options/context-info", "0"),
       (event + "/filter", "dev == \(numbers[0] << 20 | numbers[1]) && !(rwbs ~ \"R*\")"),

@@ -17,7 +17,7 @@ struct DirectoryCopy: VolumeCopy {
   }
 
   private static let timeout = Duration.seconds(3600)
-  /// With `--archive` alone, cp ignores extended attributes that it cannot copy.
+  /// The flags for cp. With `--archive` alone, cp ignores extended attributes that it cannot copy.
   private static let flags = ["--archive", "--preserve=xattr", "--reflink=auto"]
 
   init(of source: String, to target: String, work: String) {
@@ -25,15 +25,16 @@ struct DirectoryCopy: VolumeCopy {
   }
 
   func copyWhileRunning() throws(HostFailure) {
-    // A file that changed within the resolution of the clock can change again without a new time.
-    // find can fail in a tree that is changing.
+    // Skip recently changed files, because a second change within the clock's resolution would not
+    // update the timestamp. Errors are ignored, because `find` can fail in a tree that is changing.
     let tests = ["-not", "-newerct", "2 seconds ago"]
     guard let files = try? findLargeFiles(timeout: Self.timeout, matching: tests), !files.isEmpty
     else { return }
-    // A write to a mapped page sets the file's time only if the page is clean.
+    // Sync first, because a write to a memory-mapped page updates the file's timestamp only if the
+    // page is clean.
     try withHostFailure(to: "sync \(source)") { () throws(Errno) in try Files.syncFileSystem(of: source) }
     for file in files where !Files.exists("\(work)/\(file.version)") {
-      // A file that was removed or cannot be read is left to the last step.
+      // A file that was removed or cannot be read is left for `copyWhileFrozen`.
       try? copyInAdvance(file)
     }
   }
@@ -68,7 +69,8 @@ struct DirectoryCopy: VolumeCopy {
     try Files.rename(partial, to: "\(work)/\(file.version)")
   }
 
-  /// Omits files with several names, and names that are not UTF-8.
+  /// Returns the large files, except those with several hard links or with a name that is not valid
+  /// UTF-8.
   private func findLargeFiles(timeout: Duration, matching tests: [String] = []) throws(HostFailure)
     -> [LargeFile]
   {

@@ -7,7 +7,8 @@ import NodeAgentCore
 final class VolumeImageCopy: VolumeCopy {
   private let original: VolumeImage
   private let copy: VolumeImage
-  /// It keeps the file system mounted, so that nothing writes to the image except the device.
+  /// The open root directory, which keeps the file system mounted, so that only the loop device
+  /// writes to the image.
   private let root: FileDescriptor
   private let source: FileDescriptor
   private let target: FileDescriptor
@@ -17,9 +18,9 @@ final class VolumeImageCopy: VolumeCopy {
 
   private static let passesMax = 8
   private static let stepBytes: UInt64 = 16 << 20
-  /// A pass that copies less than this is short enough for a freeze.
+  /// The size below which a copy pass is short enough to run while the pods are frozen.
   private static let smallPassBytes: UInt64 = 4 << 20
-  /// tar can archive longer paths, but not extract them.
+  /// The maximum length of a path. tar can archive longer paths, but not extract them.
   private static let pathBytesMax = 4000
   private static let zeros = Bytes([UInt8](repeating: 0, count: Int(BlockSet.blockBytes) * 64))
 
@@ -47,7 +48,8 @@ final class VolumeImageCopy: VolumeCopy {
       for _ in 0..<Self.passesMax {
         try Files.syncFileSystem(of: root.procPath)
         let bytes = try copyChangedBlocks(deadline: nil)
-        // Otherwise, the last sync would wait for these writes while the pods are frozen.
+        // Sync now, because the last sync would otherwise wait for these writes while the pods are
+        // frozen.
         try target.syncData()
         guard bytes > Self.smallPassBytes, bytes < previous else { return }
         previous = bytes
@@ -92,7 +94,8 @@ final class VolumeImageCopy: VolumeCopy {
       }
       let bytes = try source.read(range.count, at: range.lowerBound)
       guard bytes.count == range.count else { throw .inputOutput }
-      // Unused inode tables count as used blocks.
+      // Skip blocks of zeros while the target is empty. They are common, because unused inode
+      // tables count as used blocks.
       if !isTargetEmpty || bytes != Self.zeros.prefix(bytes.count) {
         try target.write(bytes, at: range.lowerBound)
       }

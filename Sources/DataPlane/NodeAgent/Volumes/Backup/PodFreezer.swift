@@ -92,8 +92,8 @@ struct PodFreezer: Hashable {
   private static func freeze(_ pods: Set<PodFreezer>) throws(Errno) {
     var timer = try Epoll()
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    // An exec probe that entered a frozen cgroup would block the probes of all other pods. No new
-    // probe starts now, and this lets the requested ones start first.
+    // Wait for the exec probes that were already requested to start; no new ones are requested now.
+    // A probe that entered a frozen cgroup would block the probes of all other pods.
     try timer.wait(milliseconds: 250, into: &events)
     let deadline = Machine.now() + freezeTimeout
     while case let running = pods.filter({ !$0.isStopped }), !running.isEmpty {

@@ -51,7 +51,8 @@ struct VolumeSnapshot: Sendable {
       for volume in volumes { try volume.withMounted { () throws(HostFailure) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
-      // The first volumes have changed again by the time that the last one is copied.
+      // Copy all volumes but the last twice, because they change again while the later ones are
+      // copied.
       for copy in copies + copies.dropLast() { try copy.copyWhileRunning() }
       let group = try volumeGroup(of: name)
       guard group.volumes == Set(volumes.map(\.name)) else { continue }
@@ -137,7 +138,8 @@ struct VolumeSnapshot: Sendable {
       try Files.makeDirectories(target)
       try Files.makeDirectories(work)
     }
-    // A plain directory has no block device, and some kernels cannot trace one.
+    // Fall back to copying files, because a plain directory has no block device, and some kernels
+    // cannot trace block devices.
     let image = VolumeImage(file: work + "/image", mountPoint: target)
     if let copy = try? VolumeImageCopy(of: volume.image, to: image, tracing: tracing) { return copy }
     return DirectoryCopy(of: volume.data, to: target + "/data", work: work)

@@ -20,7 +20,7 @@ final class ExternalVolumeMounter: Sendable {
 
   private struct MountState {
     var isStaged = false
-    /// By mount point.
+    /// The requests of the published volumes, by mount point.
     var published: [String: MountRequest] = [:]
   }
 

@@ -6,7 +6,7 @@ import NodeAgentCore
 struct MountRecords: Sendable {
   private let directory: String
 
-  /// The mounts of a pod, by the name of a volume.
+  /// Refers to the mount records of a pod, which are named after its volumes.
   init(of pod: PodDirectory) { directory = pod.path + "/mounts" }
 
   /// The staged CSI volumes of a node, by attachment name.
@@ -17,7 +17,7 @@ struct MountRecords: Sendable {
   func listNames() throws(HostFailure) -> [String] {
     try withHostFailure(to: "list \(directory)") { () throws(Errno) in
       guard exists else { return [] }
-      // Other names are the temporary files of an interrupted write.
+      // Files without the `.json` suffix are temporary files from an interrupted write.
       return try ignoringErrno(.notFound) { () throws(Errno) in try Files.list(directory) }?
         .filter { $0.hasSuffix(".json") }.map { String($0.dropLast(5)) }.sorted() ?? []
     }

@@ -127,7 +127,8 @@ public final class ProxyKernelWriter {
         for stack in stacks { try deleteConntrackEntries(staleFlows, of: stack.family) }
       }
     } catch {
-      // A kernel without nf_conntrack_netlink still forwards all other traffic.
+      // This failure is not fatal, because a kernel without nf_conntrack_netlink still forwards all
+      // other traffic.
       outcome.problems.append("cannot delete stale UDP conntrack entries: \(error)")
     }
     return outcome

@@ -128,7 +128,8 @@ public final class ProxyProcess {
     switch effect {
     case .write(let update): applyKernelUpdate(update)
     case .revisionApplied(let revision):
-      // The writer of a records file waits for this line. With a store, it would flood the log.
+      // Log every sync only if the records come from a file, whose writer waits for this line. With
+      // a store, it would flood the log.
       let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
       logger.log(level, "synced Service rules", ["revision": revision])
       metrics.revision.set(revision)
@@ -154,7 +155,7 @@ public final class ProxyProcess {
       metrics.writeSeconds.observe(Machine.now() - startTime)
       lastWriteTime = Machine.wallTime()
       metrics.lastWrite.set(lastWriteTime.milliseconds / 1000)
-      // The settings exist only after the first rules have loaded the kernel module.
+      // The conntrack sysctls exist only after the first rules have loaded the kernel module.
       if !hasTunedConntrack { ConntrackSetting.applyAll(logger: logger) }
       hasTunedConntrack = true
     } catch {

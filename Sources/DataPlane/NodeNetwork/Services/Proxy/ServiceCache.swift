@@ -134,7 +134,8 @@ final class ServiceDiskCache {
       }
       return nil
     } catch {
-      // An outdated cache would replace newer rules in the kernel when the proxy restarts.
+      // Remove the cache after a failed write, because outdated contents would replace newer rules
+      // in the kernel when the proxy restarts.
       for file in [path, path + ".new"] { try? Files.remove(file) }
       return error
     }
@@ -144,7 +145,8 @@ final class ServiceDiskCache {
     guard !exchange(&isSyncScheduled, with: true) else { return }
     loop.schedule(after: Self.syncDelay) { [self] in
       isSyncScheduled = false
-      // If this fails, a power failure loses the latest changes, as it can within the delay.
+      // Ignore errors. A power failure then loses the latest changes, which can also happen during
+      // `syncDelay`.
       worker.run { [path] in try? Files.open(path, .write).syncData() }
     }
   }

@@ -48,7 +48,7 @@ final class ClusterRoutes {
     }
     var host = try withProxyFailure(to: "read the host's routes") {
       let tunnel = try device.flatMap { try kernel.link(named: $0)?.index }
-      // Host routes must never replace a missing tunnel.
+      // Fail if the tunnel device is missing, so that the plan never falls back to host routes.
       guard device == nil || tunnel != nil else { throw Errno.noDevice }
       return RoutePlan.HostState(
         entries: try kernel.managedEntries(family, tunnelIndex: overlay == .vxlan ? tunnel : nil),
@@ -85,7 +85,8 @@ final class ClusterRoutes {
       throw ProxyFailure(
         "--node-ip \(network.nodeAddress): expected an address of this host other than loopback")
     }
-    // CNI plugins give the host addresses within the pods' range.
+    // Ignore the host's networks within the pod CIDR, because CNI plugins assign such addresses to
+    // the host.
     let hostNetworks = try withProxyFailure(to: "read the host's routes") {
       try kernel.attachedNetworks(network.family)
     }
@@ -110,7 +111,8 @@ final class ClusterRoutes {
       try kernel.sendRequests([NetworkLink.deleteRequest(named: name)])
     }
     try kernel.sendRequests([desired.addition])
-    // A request to another node's port bypasses the tunnel, but the pod responds through it.
+    // Use loose reverse path filtering, because a request to another node's port bypasses the
+    // tunnel, but the pod responds through it.
     try Files.open("/proc/sys/net/ipv4/conf/\(name)/rp_filter", .write).write("2")
     let link = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
     try kernel.sendRequests(desired.setupMessages(index: link.index))

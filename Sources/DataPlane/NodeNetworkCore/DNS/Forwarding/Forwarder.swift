@@ -20,7 +20,7 @@ struct Forwarder {
   }
 
   enum Limits {
-    /// Each pending lookup holds a socket.
+    /// The maximum number of pending lookups, each of which holds a socket.
     static let pendingLookups = 1000
     static let requests = 10_000
     static let requestsPerClient = 500
@@ -28,7 +28,8 @@ struct Forwarder {
     /// to twice those limits.
     static let reservedRequests = 100
     static let timeout = Duration.seconds(1)
-    /// With three upstreams, the timeouts add up to the C library's 5 s timeout.
+    /// The timeout of the last attempt. With three upstreams, the timeouts add up to the C
+    /// library's timeout of 5 seconds.
     static let lastAttemptTimeout = Duration.seconds(3)
   }
 

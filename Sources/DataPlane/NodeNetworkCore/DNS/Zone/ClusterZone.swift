@@ -42,8 +42,8 @@ public struct ClusterZone: Sendable {
       return answer(question, from: records(at: stem.labels[...], for: question.type), in: domain)
     }
     guard let range = question.name.reversedRange else { return nil }
-    // An empty non-terminal exists. An upstream would return NXDOMAIN, which also denies all names
-    // below it.
+    // A partial reverse name within the cluster's ranges is an empty non-terminal, and must be
+    // answered here. An upstream would return NXDOMAIN, which also denies all names below it.
     let found = range.first == range.last ? ptrRecords(of: range.first) : []
     guard found?.isEmpty == false || ranges.contains(where: { $0.contains(range) }) else {
       return nil
@@ -100,7 +100,8 @@ public struct ClusterZone: Sendable {
     {
       return found
     }
-    // For their names with dots or a leading digit, such as `api.local`, it is `x-api--local`.
+    // A Compose name with dots or a leading digit has an encoded Service name: `api.local` becomes
+    // `x-api--local`.
     guard !labels.isEmpty || name.first?.isNumber == true else { return nil }
     let encoded = "x-" + (labels + [name]).joined(separator: "--").replacing(bytes: "_", with: "-")
     return serviceDNSRecords(of: ServiceName(namespace: namespace, name: encoded))?.records(at: [], for: type)
@@ -121,8 +122,8 @@ public struct ClusterZone: Sendable {
     }
   }
 
-  /// Additional records are only added to short lists, because resolving each target scans all
-  /// endpoints.
+  /// The maximum number of targets for which additional records are added. Resolving each target
+  /// scans all endpoints.
   private static let resolvedTargetsMax = 32
 
   private func addresses(ofTargets records: [RecordData]) -> [ResourceRecord] {

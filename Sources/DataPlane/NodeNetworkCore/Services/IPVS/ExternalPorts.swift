@@ -53,8 +53,8 @@ public struct ExternalIPRouting: Sendable {
   }
 
   private static func rule(for frontend: Frontend, _ row: VirtualService) -> RoutingRule? {
-    // The host cannot send ICMP from an address that it does not own, so a datagram without an
-    // endpoint is rejected in the forward path instead.
+    // A UDP frontend without endpoints gets no rule, so that its datagrams are rejected in the
+    // forward path. The host cannot send ICMP errors from an address that it does not own.
     guard row.kind == .externalIP, frontend.transport != .udp || !row.backends.isEmpty else {
       return nil
     }
@@ -65,7 +65,8 @@ public struct ExternalIPRouting: Sendable {
   private static func localRoute(_ network: NodeNetworkSettings) -> NetworkRoute {
     var route = NetworkRoute(to: IPRange(all: network.family), linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table, route.origin) = (.local, mark, mark)
-    // Otherwise, clients on the host would use the external IP as their source.
+    // Set the source address, because clients on the host would otherwise use the external IP as
+    // their source.
     route.source = network.nodeAddress
     // An IPv6 route always has a metric.
     if network.family == .v6 { route.metric = UInt32(mark) }

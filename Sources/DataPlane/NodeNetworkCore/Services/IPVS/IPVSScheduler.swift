@@ -4,7 +4,8 @@ import Netlink
 public enum IPVSScheduler: String, CaseIterable, Sendable {
   case rr, wrr, lc, wlc, sh, mh, sed, nq
 
-  /// Without the fallback flag, a client that hashes to a draining endpoint would be rejected.
+  /// The service flags for this scheduler. Hashing schedulers need the fallback flag, or a client
+  /// that hashes to a draining endpoint would be rejected.
   var flags: IPVSService.Flags {
     switch self {
     case .rr, .wrr, .lc, .wlc, .sed, .nq: []

@@ -17,8 +17,9 @@ public struct IPVSSetting: Equatable, Sendable {
       IPVSSetting(name: "expire_nodest_conn", value: 1),
       // Otherwise, session affinity would keep sending new connections to a draining destination.
       IPVSSetting(name: "expire_quiescent_template", value: 1),
-      // A reused client port would also reach a draining destination. Before Linux 5.9 the fix is
-      // worse: it drops the first packet of each such connection, which adds a one-second delay.
+      // With mode 0, a reused client port can reach a draining destination. Mode 1 fixes that, but
+      // before Linux 5.9 it drops the first packet of each such connection, which adds a one-second
+      // delay.
       IPVSSetting(
         name: "conn_reuse_mode", value: version.lexicographicallyPrecedes([5, 9]) ? 0 : 1),
     ]

@@ -46,8 +46,8 @@ enum AffinityRules {
           seconds: seconds))
     }
     let remember = NFTChain("remember-endpoint", rules: rules)
-    // At these two hooks, a packet already has its endpoint as destination and still has its client
-    // as source.
+    // Run just before source NAT, when a packet already has its endpoint as the destination and
+    // still has its client as the source.
     let priority = SourceNATRules.priority - 1
     let entry: NFTRule = [.goto(remember.name)]
     return NFTLayout(

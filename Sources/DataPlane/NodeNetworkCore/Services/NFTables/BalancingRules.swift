@@ -24,7 +24,8 @@ enum BalancingRules {
   private static let priority = ServiceRangeProtectionRules.priority - 10
 
   static func layout(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTLayout {
-    // Slot 0 is always filled. It catches a packet whose frontend shrinks between two rules.
+    // Always end with a rule for slot 0, which is always filled. It matches a packet whose frontend
+    // loses endpoints between two rules.
     let draws: [NFTRule] = endpointCounts.union([1]).sorted(by: >).map {
       [.translateDestination(FrontendKey.current + [.randomNumber(below: $0)], by: endpoints)]
     }

@@ -15,7 +15,7 @@ enum DNSRateRules {
   /// The additional queries per second shared by all pods. It is above a namespace's limit, so that
   /// the server detects and reports an excess.
   private static let shared = UInt32(2 * NameServer.queriesPerSecond)
-  /// About a fifth of what the socket's buffer holds.
+  /// The burst size in packets: about a fifth of what the socket's buffer holds.
   private static let burst: UInt32 = 1000
 
   static func layout(_ network: NodeNetworkSettings) -> NFTLayout {

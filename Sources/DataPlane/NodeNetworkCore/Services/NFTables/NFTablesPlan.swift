@@ -8,7 +8,8 @@ public import Netlink
 public struct NFTablesPlan: Sendable {
   private let network: NodeNetworkSettings
   private let mode: ProxyMode
-  /// The rules depend only on which endpoint counts, affinities and source ranges occur.
+  /// The endpoint counts, affinity timeouts and source ranges that occur in the table. The rules
+  /// depend only on these.
   private var endpointCounts = ValueCounts<UInt32>()
   private var timeouts = ValueCounts<UInt32>()
   private var sourceRanges = ValueCounts<[IPRange]>()
@@ -58,7 +59,8 @@ public struct NFTablesPlan: Sendable {
   public mutating func loadTable(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
     self = NFTablesPlan(network, mode: mode)
     var elements: [String: [NFTElement]] = [:]
-    // This is by far the largest array, and growing it would touch twice its memory.
+    // Reserve capacity for the endpoint elements. They are by far the largest array, and growing it
+    // would touch twice as much memory.
     let backends = mode == .nftables ? table.values.reduce(0) { $0 + $1.backends.count } : 0
     if backends > 0 {
       elements[BalancingRules.endpoints.name, default: []].reserveCapacity(backends)

@@ -5,14 +5,16 @@ import Netlink
 enum RejectRules {
   static let noEndpoints = NFTSet("no-endpoints", key: FrontendKey.current)
 
-  // IPVS handles packets at input priority 99 and output priority -99. Rejections run before it,
-  // because IPVS would let clients time out. The guard runs after it, and so sees only ports that
-  // belong to no Service.
+  // The priorities of the chains around IPVS, which handles packets at input priority 99 and output
+  // priority -99. Frontends without endpoints are rejected before it, because IPVS would let
+  // clients time out. The input guard chain runs after it, and so sees only ports that belong to no
+  // Service.
   private static let inputAfterIPVS: Int32 = 101
   private static let outputBeforeIPVS: Int32 = -150
 
   static func layout(_ network: NodeNetworkSettings, mode: ProxyMode) -> NFTLayout {
-    // A reset for an invalid packet, which conntrack did not translate, would close its connection.
+    // Drop invalid packets instead of rejecting them. Conntrack has not translated such a packet,
+    // and a reset would close its connection.
     let rejectChain = NFTChain(
       "refuse", rules: [[.connection(.invalid), .drop], [.transport(.tcp), .reset], [.reject]])
     let withoutEndpoints: NFTRule = [
@@ -25,7 +27,8 @@ enum RejectRules {
     let dnsQueries: [NFTRule] = [IPProtocol.udp, .tcp].map {
       [.within(.destinationAddress, nameServer), .transport($0), .destinationPort(53), .accept]
     }
-    // Without IPVS the range is not local, so the host cannot send itself ICMP from there.
+    // Without IPVS, the Service CIDR is not local, so the host cannot send itself an ICMP error
+    // from a Service address.
     let outputGuard = NFTChain(
       "output-guard", .filter(.output, priority: 0), rules: dnsQueries + untranslated)
     return NFTLayout(

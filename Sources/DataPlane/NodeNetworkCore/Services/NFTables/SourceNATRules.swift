@@ -6,15 +6,16 @@ import Netlink
 /// They identify Service connections by their conntrack entries, so no packet mark is needed.
 enum SourceNATRules {
   static let preservingSource = NFTSet("keeping-clients", key: FrontendKey.current)
-  /// All other node ports and external IPs. Even pod traffic is masqueraded, because it may come
-  /// from another node.
+  /// The node ports and external IPs that do not preserve the client's address. Even pod traffic to
+  /// them is masqueraded, because it may come from another node.
   static let masquerading = NFTSet("hiding-clients", key: FrontendKey.current)
   /// Detects hairpin traffic. A rule cannot compare two fields, so it adds "source . source" to
   /// this set and then looks up "source . destination".
   private static let hairpinPairs = NFTSet(
     "hairpin", key: [.sourceAddress, .destinationAddress], capacity: 65536, isDynamic: true)
 
-  /// The first chain that translates the source wins, and most chains have priority 100.
+  /// The priority of the source NAT chain. It is below the usual 100, because the first chain that
+  /// translates the source takes precedence.
   static let priority: Int32 = 90
 
   static func layout(_ network: NodeNetworkSettings) -> NFTLayout {

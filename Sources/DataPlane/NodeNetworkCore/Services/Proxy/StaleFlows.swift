@@ -9,8 +9,8 @@ public struct StaleFlows: Sendable {
   let rows: [Frontend: VirtualService]
   /// The frontends whose changes may have left stale flows. Some may no longer have a row.
   let candidates: Set<Frontend>
-  /// Non-empty if changes may have been missed, such as after a restart. All flows are then
-  /// checked.
+  /// The networks in which all flows are checked. Empty unless changes may have been missed, such
+  /// as after a restart.
   let networks: [NodeNetworkSettings]
 
   private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767

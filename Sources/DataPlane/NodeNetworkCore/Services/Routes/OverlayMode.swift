@@ -9,11 +9,13 @@ public enum OverlayMode: String, CaseIterable, Sendable {
   /// Encrypted and authenticated UDP.
   case wireguard
 
-  /// The Linux default, which firewalls that were set up for k3s or flannel accept.
+  /// The UDP port of VXLAN. It is the Linux default, which firewalls that were set up for k3s or
+  /// flannel accept.
   public static let vxlanPort: UInt16 = 8472
   /// The VNI, which distinguishes the cluster's tunnel from others on the same port.
   public static let vxlanIdentifier: UInt32 = 107
-  /// The usual port, 51820, is left to a VPN that the host may already run.
+  /// The UDP port of WireGuard. The usual port, 51820, is left to a VPN that the host may already
+  /// run.
   public static let wireGuardPort: UInt16 = 51871
 
   public var deviceName: String? {

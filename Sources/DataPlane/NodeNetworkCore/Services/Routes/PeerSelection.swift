@@ -17,7 +17,7 @@ struct PeerSelection {
   private(set) var problems: [String] = []
   private let network: NodeNetworkSettings
   private var owners: [IPRange: PeerNode] = [:]
-  /// For each range that contains a node's pod range, one such node.
+  /// Maps each range that contains a node's pod range to one such node.
   private var ownersWithin: [IPRange: PeerNode] = [:]
 
   /// If ranges overlap, a node on this host wins, then one for which `isRouted` is true, and then
@@ -37,7 +37,8 @@ struct PeerSelection {
       let peer = PeerNode(
         name: name, address: address, podRange: range, tunnelEndpoint: node.addresses.first?.ipv4)
       if hostAddresses.contains(address) {
-        // Its agent adds a route for each of its pods in this same namespace.
+        // A node on this host needs no route, because its agent adds one for each of its pods in
+        // this same network namespace.
         claimRange(of: peer)
       } else if isRouted(peer) {
         routed.append(peer)

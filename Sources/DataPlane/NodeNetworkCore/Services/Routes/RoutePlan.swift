@@ -53,7 +53,8 @@ public struct RoutePlan: Sendable {
     }
   }
 
-  /// The metric is so high that any other route to the same range takes precedence.
+  /// The metric of the `unreachable` routes. It is so high that any other route to the same range
+  /// takes precedence.
   private static let lastResortMetric: UInt32 = 1 << 29
 
   /// `nodes` is nil if another component routes between the nodes' pods.
@@ -65,7 +66,8 @@ public struct RoutePlan: Sendable {
     if nodes != nil { requireUnreachableRoute(network.clusterRange) }
     requireServiceRoutes(mode)
     if let nodes { requirePodRoutes(of: nodes) }
-    // A VPN's rule may send all packets to its own table, which has only a default route.
+    // Direct the cluster's ranges to the main table, because a VPN's rule may send all packets to
+    // its own table, which has only a default route.
     for range in network.serviceRanges + (nodes == nil ? [] : [network.clusterRange]) {
       let priority = RoutingEntry.mainRulePriority
       require(

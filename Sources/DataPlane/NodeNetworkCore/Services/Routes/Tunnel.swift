@@ -12,7 +12,8 @@ public struct Tunnel: Equatable, Sendable {
   private let local: IPv4Address
   private let mtu: UInt32
 
-  /// 169.254.1.1. On a device without any address, loose reverse path filtering is strict.
+  /// The device's address, 169.254.1.1. It is needed because loose reverse path filtering acts as
+  /// strict on a device without any address.
   private static let linkAddress = IPAddress(.v4, bits: 0xA9FE_0101)
 
   /// The kernel's `IFLA_` numbers, and those nested within them.
@@ -78,7 +79,8 @@ public struct Tunnel: Equatable, Sendable {
     }
   }
 
-  /// Completes a new device. It is set up last, so a partly configured device never `matches`.
+  /// Returns the requests that finish configuring a new device. The device is brought up last, so
+  /// `matches` is never true for a partly configured one.
   public func setupMessages(index: UInt32) -> [NetlinkMessage] {
     [
       NetworkLink.addAddressRequest(Self.linkAddress, prefixLength: 32, scope: .link, index: index),

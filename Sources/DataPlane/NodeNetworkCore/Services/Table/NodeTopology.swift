@@ -46,7 +46,8 @@ struct NodeTopology {
   /// Services share the capacity of the kernel's sets.
   static let frontendsMax = 50_000
   static let backendsMax = 250_000
-  /// Each source range is an nftables set, and the kernel creates sets in quadratic time.
+  /// The maximum number of source ranges. Each is an nftables set, and the kernel creates sets in
+  /// quadratic time.
   static let sourceRangesMax = 5_000
 
   /// Returns a Service's claims on this node. Rows beyond the limits are omitted, and `isTruncated`
@@ -104,7 +105,8 @@ struct NodeTopology {
       let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
       return network.isServiceAddress(address) && !(isNameServer && row.backends.isEmpty)
     case .nodePort: return isUsableAddress(address)
-    // Otherwise, anyone who can create a Service could intercept a pod's traffic.
+    // Reject external IPs in the pod CIDR. Otherwise, anyone who can create a Service could
+    // intercept a pod's traffic.
     case .externalIP: return isUsableAddress(address) && !network.clusterRange.contains(address)
     }
   }

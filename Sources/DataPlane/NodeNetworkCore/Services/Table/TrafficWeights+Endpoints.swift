@@ -53,7 +53,8 @@ extension TrafficWeights {
     return others.isEmpty ? shares : shares + [rest]
   }
 
-  /// A multiple of 100 makes integer percentages exact, and lets Services share nftables rules.
+  /// Returns the sum of the endpoint weights. It is a multiple of 100, which makes integer
+  /// percentages exact, and lets Services share nftables rules.
   private static func totalWeight(of shares: [TrafficShare]) -> Int {
     let count = shares.reduce(0) { $0 + $1.endpoints.count }
     let heaviest = shares.map { $0.fraction / Double($0.endpoints.count) }.max() ?? 1

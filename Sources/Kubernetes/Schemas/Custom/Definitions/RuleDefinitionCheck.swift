@@ -6,7 +6,8 @@ import Objects
 /// Compiles all rules of a schema, and checks their estimated costs against Kubernetes' limits.
 struct RuleDefinitionValidator {
   private(set) var findings: FieldErrorCollector
-  /// The expressions that cause an error, or would if they were not tolerated.
+  /// The expressions that fail the check, including those that cause no error because they are in
+  /// `tolerated`.
   private(set) var rejectedExpressions: Set<String> = []
   private let tolerated: Set<String>
   private var totalCost = 0.0
@@ -121,7 +122,7 @@ struct RuleDefinitionValidator {
   }
 
   private static func overBudgetMessage(of name: String, by factor: Double) -> String {
-    // One decimal would show a small excess as "1.0x".
+    // Use more decimal places for small factors, because one would show a small excess as "1.0x".
     let scale = factor < 1.5 ? 1_000_000 : 10
     let scaled = Int((min(factor, 100) * Double(scale)).rounded())
     let decimal = "\(scaled / scale).\(String(scale + scaled % scale).dropFirst())"

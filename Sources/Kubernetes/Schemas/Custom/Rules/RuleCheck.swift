@@ -10,7 +10,8 @@ struct RuleEvaluator {
   private(set) var warnings: [String] = []
   var path = FieldPath()
   private var budget = RuleEvaluator.objectCostMax
-  /// A constant rule costs nothing, so the number of evaluations has a limit too.
+  /// The remaining number of rule evaluations. It is limited in addition to the cost, because a
+  /// constant rule costs nothing.
   private var evaluationsLeft = 1_000_000
   /// Whether a budget is exhausted, after which no more rules run.
   private var isStopped = false
@@ -156,7 +157,8 @@ struct RuleEvaluator {
         ? nil : text
     } catch {
       guard error == .overBudget else { return nil }
-      // The rules that are skipped from here on might have rejected the object.
+      // Report an error, because the rules that are skipped from here on might have rejected the
+      // object.
       errors.append(
         FieldError(
           path: path.text.isEmpty ? FieldPath.rootText : path.text, type: .invalid,

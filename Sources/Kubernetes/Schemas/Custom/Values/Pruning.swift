@@ -75,7 +75,8 @@ struct UnknownFieldPruner {
       recordUnknown("")
       return .drop
     }
-    // A map entry can get its default only if its key is kept.
+    // Drop a null that is not nullable, except in a map entry with a default, which can get that
+    // default only if its key is kept.
     if member.value.isNull, !memberSchema.isNullable,
       property != nil || memberSchema.defaultValue == nil
     {

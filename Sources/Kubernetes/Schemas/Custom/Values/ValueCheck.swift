@@ -62,7 +62,8 @@ struct ValueValidator {
   private mutating func checkProperties(_ object: JSONObject, _ old: JSONValue?, _ node: SchemaNode) {
     budget -= Self.stepsPerValue * (object.count + node.required.count)
     for member in object.members where budget >= 0 {
-      // Ratcheting would drop its errors, and a stored value may be too expensive to validate.
+      // Skip an unchanged top-level field. Ratcheting would drop its errors anyway, and a stored
+      // value may be too expensive to validate.
       if node.isRoot, member.value == old?[member.name] { continue }
       if let schema = node.properties[member.name] ?? node.entries {
         findings.path.push(.field(member.name))

@@ -15,7 +15,7 @@ extension Demonstration {
     for node in nodes {
       session.printObservation("\(node.name) has \(node[.cpu].free)m of its \(node[.cpu].total)m CPU free")
     }
-    // All eight pods together leave a third of the free CPU on any node.
+    // Size the pods so that all eight together leave a third of the free CPU unused on any node.
     let size = max(1, (nodes.map { $0[.cpu].free }.min() ?? 0) / 12)
 
     let spread = DemoWorkload(name: "spread", cpuMillicores: size)

@@ -20,7 +20,8 @@ struct APIObjectClient: ObjectClient {
 
   var contextNamespace: String { namespace }
 
-  /// The server waits for admission webhooks, or predicts a rollout.
+  /// The request timeout. It is long, because the server may wait for admission webhooks, or
+  /// predict a rollout.
   private static let timeout = Duration.seconds(120)
 
   func customResourceDefinitions() async throws -> ClusterView {

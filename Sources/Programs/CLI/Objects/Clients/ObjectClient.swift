@@ -8,9 +8,9 @@ import Registry
 
 /// The operations of the object commands, on the store or through the API; see `ClusterTarget`.
 protocol ObjectClient: Sendable {
-  /// The namespace of `apply`, `delete` and `why`.
+  /// The namespace in which `apply`, `delete` and `why` operate.
   var namespace: String { get }
-  /// The namespace of `get` and `plan`.
+  /// The namespace in which `get` and `plan` operate.
   var contextNamespace: String { get }
 
   /// Returns the CustomResourceDefinitions.

@@ -50,7 +50,8 @@ struct AvailabilityChecker: HistoryChecker {
     guard after < before else { return }
     minWhenScaledDown[set.meta.uid] = state.bounds.availableMin
     let unavailable = view.activePods(ofSet: set.meta.uid).filter { !$0.isAvailable }
-    // If some pods remain, the controller must keep those that have become available.
+    // If the ReplicaSet keeps some replicas, the controller must prefer to keep the pods that have
+    // become available since.
     expendablePods[set.meta.uid] = after == 0 ? Set(unavailable.map(\.meta.uid)) : []
   }
 
@@ -81,7 +82,8 @@ struct AvailabilityChecker: HistoryChecker {
       + "available, \(requiredCount) must be"
   }
 
-  /// Whether a ReplicaSet still has to delete pods. It may choose them before it observes a loss.
+  /// Returns whether a ReplicaSet of the Deployment still has pods to delete. The controller may
+  /// select those pods before it observes that another pod was lost.
   private static func isScalingDown(_ deployment: String, _ view: ClusterView) -> Bool {
     view.dependents(of: deployment).contains { set in
       view.activePods(ofSet: set.meta.uid).count > set.specReplicas ?? .max

@@ -1,9 +1,9 @@
 import JSON
 import Objects
 
-/// Checks that a pod goes from creation to Running in at most 8 revisions and 4 times the bytes of
-/// its final object, including all its keys and events. Applies only without faults, and if the pod
-/// does not wait for a node.
+/// Checks the write cost of starting a pod. From creation to Running, the writes to all its keys
+/// and Events may take at most 8 revisions and 4 times the size of the final pod object. Applies
+/// only without faults, and only if the pod does not wait for a node.
 struct PodWriteBudgetChecker: HistoryChecker {
   static let name = "budget"
   static let revisionsMax = 8

@@ -29,8 +29,8 @@ struct SingleChangePerCollectionChecker: HistoryChecker {
 }
 
 extension ObservedRevision.Change {
-  /// Whether only the quota's `status.used` changed, together with an object in its namespace that
-  /// it counts.
+  /// Returns whether this change updates only a quota's `status.used`, in the same revision as a
+  /// write to an object that the quota counts.
   fileprivate func isQuotaUsageUpdate(in moment: ObservedRevision) -> Bool {
     guard let old, let new, created == nil else { return false }
     func withoutUsage(_ quota: StoredObject) -> JSONObject {

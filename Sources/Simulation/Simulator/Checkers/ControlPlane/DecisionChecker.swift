@@ -1,8 +1,9 @@
 import Objects
 import ReconcilerKit
 
-/// Checks that no decision creates an object twice: no pod exceeds its ReplicaSet's replicas in any
-/// generation that the controller may still act on, and no two ReplicaSets have the same template.
+/// Checks that controllers create no duplicate objects. A pod is never created beyond the highest
+/// replica count among the ReplicaSet generations that the controller may still act on, and no two
+/// ReplicaSets have the same template.
 struct DuplicateCreationChecker: HistoryChecker {
   static let name = "decision"
   /// For each ReplicaSet, the desired replicas of each generation since the observed one.

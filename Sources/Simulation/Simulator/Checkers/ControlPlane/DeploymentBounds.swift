@@ -29,7 +29,8 @@ struct DeploymentBounds {
   private static func bounds(of deployment: StoredObject) -> PodCountLimits {
     let spec = AppsV1.Deployment(deployment).spec
     let replicas = spec.replicas ?? 1
-    // A strategy decides which versions serve, and so which pods count; see `WeightChecker`.
+    // With a rollout strategy annotation, availability depends on which versions receive traffic.
+    // `WeightChecker` checks that instead.
     if deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil {
       return PodCountLimits(podsMax: .max, availableMin: 0)
     }

@@ -1,7 +1,7 @@
 import Objects
 
-/// Checks that no pod is desired on two nodes simultaneously, and that a pod's binding never
-/// changes.
+/// Checks that no pod has a desired-state key on two nodes simultaneously, and that a pod's binding
+/// never changes.
 struct DesiredNodeChecker: HistoryChecker {
   static let name = "one-node"
   private var nodes: [String: String] = [:]

@@ -25,7 +25,8 @@ struct EvictionChecker: HistoryChecker {
     guard let evicted = Self.evictedPod(moment), let node = evicted.pod?.node else { return nil }
     let tolerated = Duration.seconds(Self.toleratedSeconds(evicted))
     let wasAbsentLongEnough = (absences[node] ?? []).contains { absence in
-      // The clocks of processes differ, and a watch may show an end early or late.
+      // Allow two seconds, because the clocks of processes differ, and a watch may report the end
+      // of a heartbeat early or late.
       (absence.until ?? moment.at) - absence.from >= tolerated - .seconds(2)
     }
     guard !wasAbsentLongEnough else { return nil }

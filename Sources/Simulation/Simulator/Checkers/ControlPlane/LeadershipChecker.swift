@@ -31,7 +31,8 @@ struct LeadershipChecker: HistoryChecker {
     else { return nil }
     let isFromLeader = moment.authors.contains { author in
       guard case .process = author.writer else { return true }
-      // Two reconcilers may have requested the same deletion, each with its own fence.
+      // Two reconcilers may have requested the same deletion, each as the leader of its own
+      // component.
       let authorComponent = Self.writingComponent(moment) ?? Self.declaredComponent([author]) ?? component
       let leader = (candidates[authorComponent] ?? []).min { $0.created < $1.created }
       return leader.map { author.leases.contains($0.lease) } ?? false
@@ -65,7 +66,7 @@ struct LeadershipChecker: HistoryChecker {
       && old.json["metadata"] == new.json["metadata"]
   }
 
-  /// Returns the component that the writers name in their leadership fence.
+  /// Returns the component whose leadership the writers' Txns compare.
   private static func declaredComponent(_ authors: [TxnTracker.Entry]) -> String? {
     for author in authors {
       for compare in author.txn.compare where compare.rangeEnd.isEmpty {

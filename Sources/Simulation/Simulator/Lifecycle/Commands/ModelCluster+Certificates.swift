@@ -8,7 +8,8 @@ extension ModelCluster {
       lifetime: CertificateLifetime(from: time(on: host), for: certificateSettings.caValidity))
   }
 
-  /// Returns true if the host's certificate is from its signer and is not due for renewal.
+  /// Returns true if the host's certificate was issued by the current signing CA and is not due for
+  /// renewal.
   func hasCurrentCertificate(_ host: Int) -> Bool {
     guard let certificate = hosts[host].files.certificate else { return false }
     return certificate.signer == hosts[host].files.caBundle?.signer
@@ -30,13 +31,15 @@ extension ModelCluster {
     return []
   }
 
-  /// The CAs of the server at `address` replace the host's, even if those are newer.
+  /// Requests certificates from a control plane host. If `address` is given, the CAs of that server
+  /// replace the host's CAs, even if the host's are newer.
   mutating func requestCertificates(for host: Int, from address: IPv4Address? = nil) throws
     -> [ModelEffect]
   {
     for server in bootstrapServers(of: host, at: address.map { [$0] }) {
       guard let credentials = try? renewCredentials(host, on: server) else { continue }
-      // The response of a server with a wrong clock would make the host agent repeat forever.
+      // Stop if nothing has changed. Otherwise a server with a wrong clock would make the host
+      // agent renew indefinitely.
       if credentials.certificate == hosts[host].files.certificate,
         credentials.servers == hosts[host].files.servers,
         credentials.caBundle == hosts[host].files.caBundle
@@ -70,7 +73,8 @@ extension ModelCluster {
     }
   }
 
-  /// Without a store, the server uses its own files.
+  /// Returns the credentials that `server` issues to a host. If `store` is nil, the CAs and the
+  /// server list come from the server's own files.
   func credentials(for record: HostRecord, on server: Int, from store: Int? = nil) throws
     -> ModelHost.Credentials
   {
@@ -107,7 +111,8 @@ extension ModelCluster {
       reports: records.reports, generation: stores[store].caBundle?.generation ?? 0)
   }
 
-  /// `keelson certs rotate-ca` if `isRequested` is set, and otherwise the steps that are due.
+  /// Simulates `keelson certs rotate-ca` if `isRequested` is set. Otherwise performs the automatic
+  /// CA rotation steps that are due.
   func rotateCA(on host: Int, isRequested: Bool) throws -> [ModelEffect] {
     let includesOwn = hosts[host].otherHosts(with: .store).isEmpty
     guard let current = stores[try storeIndex(for: host, includesOwn: includesOwn)].caBundle else {
@@ -136,7 +141,7 @@ extension ModelCluster {
       + [ModelEffect("renew") { try $0.renewCertificates(on: host) }, commit]
   }
 
-  /// `keelson certs replace-ca`, and the manual copying to other hosts that it requires.
+  /// Simulates `keelson certs replace-ca`, and the manual copying of the new CAs to other hosts.
   mutating func replaceCAs(on host: Int, copyingTo others: [Int]) -> [ModelEffect] {
     guard var next = hosts[host].files.caBundle else { return [] }
     let plan = RotationPlan(now: time(on: host), validity: certificateSettings)

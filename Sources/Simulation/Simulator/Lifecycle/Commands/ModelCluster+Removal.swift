@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// `keelson reset` and `keelson hosts remove`.
+/// Simulates `keelson reset` and `keelson hosts remove`.
 extension ModelCluster {
   func removeHost(_ name: String, on host: Int) throws -> [ModelEffect] {
     let store = try storeIndex(for: host)

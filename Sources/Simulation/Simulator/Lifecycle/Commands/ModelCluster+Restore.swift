@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// `keelson backup`, `keelson restore` and `keelson up --server`.
+/// Simulates `keelson backup`, `keelson restore` and `keelson up --server`.
 extension ModelCluster {
   mutating func createBackup(on host: Int) throws {
     let manifest = BackupManifest(

@@ -1,7 +1,8 @@
 import Base
 import ClusterCore
 
-/// The host agents' part in a conflict between a restored cluster and its original.
+/// Simulates how host agents resolve a conflict between a restored cluster and the original
+/// cluster.
 extension ModelCluster {
   mutating func notifyReplacedServers(from host: Int) {
     var replaced = hosts[host].files.replacedServers
@@ -35,7 +36,7 @@ extension ModelCluster {
     updateRestoreConflict(on: host) { $0.recordServing(uptime: uptime, restore: restore, now: $1) }
   }
 
-  /// Changes the host's record, given the host's time.
+  /// Modifies the host's `RestoreConflict`. `change` also receives the host's current time.
   mutating func updateRestoreConflict(on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void) {
     var conflict = hosts[host].files.conflict
     change(&conflict, time(on: host))
@@ -50,7 +51,8 @@ extension ModelCluster {
     if hosts[host].files.conflict.hasServed(since: restore, bug: bug) || hasSingleCA {
       return updateRestoreConflict(on: host) { $0.recordOtherCluster(at: address, now: $1) }
     }
-    // Each restore begins with a pause of a minute.
+    // Each restore advances the clock by a minute first, so only processes at least that old can
+    // predate it.
     let isOlder = now.milliseconds - (hosts[host].processes?.started ?? now).milliseconds >= 60_000
     checkInvariant(
       !isOlder || servingStoreWithNode(on: host) == nil,

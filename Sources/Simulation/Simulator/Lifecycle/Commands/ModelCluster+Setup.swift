@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// `keelson init` and `keelson join`.
+/// Simulates `keelson init` and `keelson join`.
 extension ModelCluster {
   func initialize(_ host: Int) throws -> [ModelEffect] {
     try setupPlan(of: host).initSteps().mapToEffects { cluster, step in

@@ -1,9 +1,10 @@
 import Base
 import ClusterCore
 
-/// `keelson up`.
+/// Simulates `keelson up`.
 extension ModelCluster {
-  /// A start at boot does not wait. Only a restore starts a host that has a restore journal.
+  /// Starts a host. `waits` is false for a start at boot. A host that has a restore journal starts
+  /// only if `isRestoring` is set.
   static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false) -> ModelEffect {
     ModelEffect("up") { cluster in
       let (own, files) = (try cluster.localHostRecord(of: host), cluster.hosts[host].files)
@@ -27,7 +28,7 @@ extension ModelCluster {
     switch step {
     case .renewCertificates:
       if own.roles.contains(.controlPlane) { return try renewCertificates(on: host) }
-      // The host agent repeats the request.
+      // Ignore a failure, because the host agent retries the request.
       return (try? renewCertificates(on: host)) ?? []
     case .updateProcesses:
       let version = hosts[host].installedVersion
@@ -135,7 +136,8 @@ extension ModelCluster {
     put(try history(of: host, adding: store).hostRecord(registering: record, in: list), in: store)
   }
 
-  /// Returns true if the host, or the first control plane host that responds, knows of its removal.
+  /// Returns true if the host's removal is recorded on the host itself, or on the first control
+  /// plane host that responds.
   func isRemoved(_ host: Int) -> Bool {
     let uid = hosts[host].files.plan?.uid ?? ""
     return ([host] + bootstrapServers(of: host).prefix(1)).contains {

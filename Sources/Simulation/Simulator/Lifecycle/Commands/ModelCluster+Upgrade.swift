@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// `keelson upgrade apply` and `keelson upgrade rollback`.
+/// Simulates `keelson upgrade apply` and `keelson upgrade rollback`.
 extension ModelCluster {
   func upgrade(_ host: Int) throws -> [ModelEffect] {
     let version = hosts[host].installedVersion

@@ -7,7 +7,7 @@ struct ModelCA: Hashable {
   let lifetime: CertificateLifetime
 }
 
-/// The CAs of a cluster with one trust domain.
+/// The CAs of a simulated cluster, which has a single trust domain.
 struct ModelCABundle: Hashable {
   var generation: Int64 = 1
   private(set) var signer: ModelCA
@@ -24,7 +24,7 @@ struct ModelCABundle: Hashable {
       predecessors: predecessors.map(\.lifetime))
   }
 
-  /// `created` is the CA that the step `introduce` adds.
+  /// Applies a CA rotation step. `created` is the new CA that the `introduce` step adds.
   mutating func apply(_ step: CARotationState.Step, created: ModelCA) {
     switch step {
     case .introduce: successor = created

@@ -18,7 +18,8 @@ struct ModelCluster {
   var bug: LifecycleBug?
   /// The first safety invariant that an effect has violated.
   var violation: String?
-  /// Whether a new CA has started signing without some hosts, because its deadline had passed.
+  /// Whether a new CA started signing before all hosts trusted it, because the rotation deadline
+  /// had passed.
   var hasPassedRotationDeadline = false
   /// The host whose agent the last effect has restarted.
   var restartedAgent: Int?
@@ -55,7 +56,7 @@ struct ModelCluster {
     return plan
   }
 
-  /// Returns the host's history with the records of a store.
+  /// Returns a copy of the host's history, updated with the host records of a store.
   func history(of host: Int, adding store: Int) -> HostHistory {
     var history = hosts[host].files.history
     history.record(stores[store].records)
@@ -82,7 +83,8 @@ struct ModelCluster {
     return hosts[host].files.caBundle?.verifies(certificate, at: now) == true
   }
 
-  /// Returns true if mutual TLS with a deny list succeeds.
+  /// Returns true if the hosts can reach each other, mutual TLS succeeds, and the client is not on
+  /// the server's deny list.
   func canConnectWithTLS(_ client: Int, _ server: Int) -> Bool {
     canReach(client, server) && acceptsCertificate(client, server) && acceptsCertificate(server, client)
       && !hosts[server].files.history.removed.contains(hosts[client].files.certificate?.uid ?? "")
@@ -100,7 +102,8 @@ struct ModelCluster {
 
   // MARK: - The store
 
-  /// Returns the hosts whose members vote in the store of `host`'s member and respond to it.
+  /// Returns the hosts whose members are running, belong to the same store as the member on `host`,
+  /// and accept its connections.
   func reachableVoters(of host: Int) -> [Int] {
     guard let store = hosts[host].files.member?.store else { return [] }
     return hosts.indices.filter { peer in

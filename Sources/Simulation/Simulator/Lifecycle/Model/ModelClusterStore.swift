@@ -1,7 +1,8 @@
 import Base
 import ClusterCore
 
-/// A store as one linearizable value. The scenario `store` tests its replication.
+/// A store, modeled as a single linearizable value. Replication is tested separately, by the
+/// `store` scenario.
 struct ModelClusterStore {
   var members: [MemberPlan.MemberEntry]
   private(set) var records = HostRecords()
@@ -15,7 +16,7 @@ struct ModelClusterStore {
     self.members = members
   }
 
-  /// A new member votes only after it has started.
+  /// The voting members. A new member votes only after it has started, which sets its name.
   var voters: [MemberPlan.MemberEntry] { members.filter { !$0.name.isEmpty } }
 
   mutating func commit(_ writes: [HostRecords.Write]) {

@@ -2,7 +2,8 @@
 struct ModelEffect {
   /// The plan step or text that describes the effect in a report.
   let step: Any
-  /// Returns the effects that come next, before all others that are waiting.
+  /// Performs the effect and returns its follow-up effects, which run before all other queued
+  /// effects.
   let run: (inout ModelCluster) throws -> [ModelEffect]
 
   /// Creates an effect that observes the cluster and decides on further effects.

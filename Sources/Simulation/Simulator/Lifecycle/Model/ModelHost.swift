@@ -11,7 +11,7 @@ struct ModelHost {
   var isPowered = true
   /// The machine never starts again.
   var isDestroyed = false
-  /// Hosts reach each other only on the same side of a partition.
+  /// The host's side of a network partition. Only hosts on the same side can reach each other.
   var side = 0
   /// Whether a firewall blocks all traffic of the host.
   var isFirewalled = false
@@ -88,7 +88,7 @@ struct ModelHost {
     files.servers.hosts(with: role, excluding: name)
   }
 
-  /// Keeps the host's own copy if that is newer.
+  /// Saves the CA bundle, unless the host already has a newer generation.
   mutating func save(_ caBundle: ModelCABundle) {
     if caBundle.generation >= files.caBundle?.generation ?? 0 {
       files.caBundle = caBundle

@@ -3,7 +3,7 @@ public import Netlink
 
 /// The generic netlink requests for the cluster's WireGuard device; linux/wireguard.h.
 public struct WireGuardNetlinkFamily: Sendable {
-  /// The kernel assigns the message type when it loads the module.
+  /// The netlink message type, which the kernel assigns when it loads the module.
   private let type: UInt16
 
   private enum DeviceField {

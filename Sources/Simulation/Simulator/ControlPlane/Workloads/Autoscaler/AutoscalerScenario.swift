@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 import Reconcilers
 
-/// The pods of a workload are overloaded until its autoscaler has reached the maximum, and then
-/// idle until it is back at the minimum.
+/// A scenario in which the pods of a workload are overloaded until its autoscaler reaches the
+/// maximum replicas, and then idle until it returns to the minimum.
 struct AutoscalerScenario: WorkloadScenario {
   static let name = "autoscaler"
   static let plantedBugs = [PlantedBug.noStabilization]

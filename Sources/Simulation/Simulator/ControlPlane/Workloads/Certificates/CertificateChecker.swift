@@ -4,8 +4,9 @@ import ObjectRules
 import Objects
 import ReconcilerKit
 
-/// Checks that a certificate is issued once and only after its approval, that reconcilers approve
-/// only while a binding permits it, and that a request stays for an hour after its decision.
+/// Checks that a certificate is issued once and only after its approval, that reconcilers approve a
+/// request only while a ClusterRoleBinding permits it, and that a request is retained for an hour
+/// after its approval or denial.
 struct CertificateChecker: HistoryChecker {
   static let name = "certificate"
 

@@ -32,7 +32,7 @@ struct CertificateScenario: WorkloadScenario {
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     plan.nodes = ["n1"]
     var signers = CertificateSigners()
-    // Real signatures are random, and a seed must replay exactly.
+    // Use a fake signer, because real signatures are random and a seed must replay exactly.
     for signer in SigningRequest.Signer.allCases {
       signers.sign[signer] = { .success(Bytes($0.validity.upperBound.rfc3339Micro)) }
     }

@@ -6,7 +6,8 @@ import ReconcilerKit
 /// ReplicaSet grows beyond one pod only after one of its pods has been ready for the canary period.
 struct CanaryChecker: HistoryChecker {
   static let name = "canary"
-  /// The scenario's four seconds, minus timestamp rounding and clock skew.
+  /// The minimum canary period to accept: the scenario's four seconds, minus an allowance for
+  /// timestamp rounding and clock skew.
   private static let canaryPeriod = Duration.seconds(2)
   /// For each ReplicaSet, when its first pod became ready.
   private var firstReady: [String: WallTime] = [:]

@@ -8,8 +8,8 @@ import Schemas
 
 /// Runs an add-on's controller as a reconciler, with each API request as one step.
 ///
-/// Two things differ from a real cluster: every write fails if its own object has changed, and the
-/// controller keeps no state between plans.
+/// Unlike in a real cluster, every write fails if its target object has changed, and the controller
+/// keeps no state between plans.
 struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   let name: String
   let electsLeader = true
@@ -41,7 +41,8 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
     }
     let step = controller.reconcile(key, in: ControllerCache(visible), now: context.now)
     let writes = step.plans.sorted { $0.key < $1.key }.flatMap(\.value)
-    // The requests of different keys are concurrent, so one may overtake another.
+    // Delay some requests at random, because a real controller sends the requests of different keys
+    // concurrently, in any order.
     if !writes.isEmpty, context.random.randomBool(Probability(1, in: 3)) {
       return ReconcilePlan(requeueAfter: .milliseconds(100))
     }

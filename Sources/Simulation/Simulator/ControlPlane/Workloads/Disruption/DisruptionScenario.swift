@@ -20,7 +20,8 @@ struct DisruptionScenario: WorkloadScenario {
   private var web = UserWorkload(kind: .deployment, namespace: "default", name: "web")
   private let rule: Rule
 
-  /// Each rule requires two healthy pods out of three, and `ofFour` out of four.
+  /// A budget field and its value. Every rule requires two healthy pods with three replicas;
+  /// `ofFour` is the number required with four replicas.
   private typealias Rule = (field: String, value: JSONValue, ofFour: Int)
   private static let rules: [Rule] = [
     ("minAvailable", 2, 2), ("minAvailable", "60%", 3), ("maxUnavailable", 1, 3),

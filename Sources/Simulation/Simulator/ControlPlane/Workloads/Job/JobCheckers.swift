@@ -108,7 +108,8 @@ extension StoredObject {
     meta.labels["batch.kubernetes.io/job-completion-index"].flatMap { Int64($0) }
   }
 
-  /// A pod that is deleted before it is bound never runs.
+  /// Whether the pod is running or may still run. A pod that is deleted before it is bound never
+  /// runs.
   fileprivate var mayRun: Bool {
     pod?.isTerminal == false && !(meta.isBeingDeleted && pod?.node == "")
   }

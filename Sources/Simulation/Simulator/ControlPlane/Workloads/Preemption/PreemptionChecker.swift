@@ -8,7 +8,7 @@ struct PreemptionChecker: HistoryChecker {
 
   /// The number of healthy pods that the budget requires.
   private let minAvailable: Int
-  /// For each node, the number of further victims that its nominations justify.
+  /// For each node, the number of pods that may still be preempted for the pods nominated to it.
   private var allowances: [String: Int] = [:]
 
   init(minAvailable: Int) {

@@ -13,7 +13,7 @@ struct DaemonSetPodChecker: HistoryChecker {
   var unavailableNodes: Set<String> = []
 
   mutating func check(_ moment: ObservedRevision) -> String? {
-    // A tainted node gets no new pod, so nothing waits for it.
+    // A tainted node gets no new pod, so the update does not wait for that node.
     unavailableNodes = unavailableNodes.filter {
       moment.view[ObjectKey(.node, name: $0)]?.node?.taints.isEmpty == true
     }

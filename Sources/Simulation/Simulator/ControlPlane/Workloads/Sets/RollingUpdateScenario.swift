@@ -42,8 +42,8 @@ extension RollingUpdateScenario {
     [RequiredEvent("a broken pod is deleted") { $0.isDeletion && $0.old?.firstImage == "broken" }]
   }
 
-  /// Reports the status counters that differ from `count`, and a wrong number of
-  /// ControllerRevisions.
+  /// Reports each of the status fields `counters` whose value is not `count`, and whether the
+  /// number of ControllerRevisions is wrong.
   func differences(of counters: [String], from count: Int, in view: ClusterView) -> [String] {
     guard let set = view[Self.key], case let status = AnyKind.Object(set).status,
       status.observedGeneration == set.meta.generation

@@ -112,7 +112,8 @@ struct StorageScenario: WorkloadScenario {
     return ["spec": spec.value]
   }
 
-  /// The volume has its own class, so that no claim binds it before the default class exists.
+  /// Creates a PersistentVolume. It has the storage class `manual`, so that claims without a class
+  /// cannot bind it before the default class exists.
   private static func createVolume(_ name: String) -> UserAction {
     let spec: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "capacity": ["storage": "1Gi"],
