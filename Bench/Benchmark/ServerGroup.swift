@@ -48,7 +48,9 @@ public final class ServerGroup: Sendable {
 
   /// Creates a directory for this run in `parent`, which must be on a disk.
   public static func makeDirectory(_ name: String, in parent: String) throws -> String {
-    guard try Files.fileSystemSpace(parent).fileSystem != tmpfs else { throw BenchError.notADisk(parent) }
+    guard try Files.fileSystemSpace(parent).fileSystem != tmpfs else {
+      throw BenchError.notADisk(parent)
+    }
     let directory = "\(parent)/\(name)-\(Machine.processID)"
     try Files.makeDirectories(directory)
     return directory

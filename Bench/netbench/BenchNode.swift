@@ -87,7 +87,9 @@ struct BenchNode {
     let group = try ServerGroup([command], directory: directory)
     let (process, log) = (group.processes[0].process, group.log(command.name))
     try wait(for: "\(command.name) to log \"\(text)\"") {
-      guard try process.reapIfExited() == nil else { throw BenchError.serverExited(command.name, log: log) }
+      guard try process.reapIfExited() == nil else {
+        throw BenchError.serverExited(command.name, log: log)
+      }
       return try Files.read(log).text.contains(text)
     }
     return process

@@ -59,7 +59,8 @@ struct PolicyCluster {
     }
     let uid = pod["metadata"]?["uid"]?.string ?? ""
     try Files.makeDirectories("/run/netns")
-    try Files.makeSymbolicLink("/run/netns/\(name)", to: "\(directory)/nodes/n1/pods/\(uid)/sandbox/net")
+    try Files.makeSymbolicLink(
+      "/run/netns/\(name)", to: "\(directory)/nodes/n1/pods/\(uid)/sandbox/net")
     return pod["status"]?["podIP"]?.string ?? ""
   }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes starts.txt: when cron schedules start, by Python's zoneinfo and by trying every time.
 
-    pip install tzdata && python3 record.py      # the release that ZoneRules.generated.swift names
+    pip install tzdata && python3 record.py      # the release that TimeZoneRules.generated.swift names
 
 A line is `zone|schedule|start start ...`, with no start missing between its first and its last.
 CronScheduleTests.swift holds Keelson against them.

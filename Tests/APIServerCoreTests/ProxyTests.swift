@@ -157,7 +157,8 @@ import Testing
     let links = ProxyLinkRewriter(prefix: "/#", origins: ["http://10.0.0.7:80"])
     var random = PRNG(seed: 1)
     for _ in 0..<2_000 {
-      let page = "<a href=" + (0..<20).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      let page =
+        "<a href=" + (0..<20).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
       #expect(Bytes(links.rewrittenPage(Array(page.utf8))).text.replacing("/#", with: "") == page)
     }
   }

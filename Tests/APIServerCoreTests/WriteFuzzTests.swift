@@ -215,14 +215,17 @@ import Testing
   private func body(_ collection: String, _ random: inout PRNG) -> Bytes {
     let manifestIndex =
       Self.collections.firstIndex(of: collection).map { Self.manifestIndex[$0] } ?? 0
-    let choice = random.randomBelow(3) > 0 ? manifestIndex : random.randomBelow(Self.manifests.count)
+    let choice =
+      random.randomBelow(3) > 0 ? manifestIndex : random.randomBelow(Self.manifests.count)
     var value = Self.manifests[choice]
     for _ in 0..<max(0, random.randomBelow(5) - 1) { value = mutated(value, &random) }
     var bytes = Array(value.text().utf8)
     if random.randomBelow(8) == 0, !bytes.isEmpty {
       bytes[random.randomBelow(bytes.count)] = UInt8(truncatingIfNeeded: random.next())
     }
-    if random.randomBelow(20) == 0 { bytes = Array(bytes.prefix(random.randomBelow(bytes.count + 1))) }
+    if random.randomBelow(20) == 0 {
+      bytes = Array(bytes.prefix(random.randomBelow(bytes.count + 1)))
+    }
     return Bytes(bytes)
   }
 

@@ -51,7 +51,8 @@ import Testing
 
   @Test func `repeated flags accumulate and replace their default`() throws {
     #expect(try Self.parse("").repeatedValues("endpoints") == ["127.0.0.1:2379"])
-    #expect(try Self.parse("--endpoints a --endpoints=b").repeatedValues("endpoints") == ["a", "b"])
+    #expect(
+      try Self.parse("--endpoints a --endpoints=b").repeatedValues("endpoints") == ["a", "b"])
   }
 
   @Test func `an unknown flag suggests the closest declared flag`() {

@@ -59,7 +59,8 @@ import Testing
         if round / 100 == 2, position > 8 {
           #expect(tree.remove(key) == model.removeValue(forKey: key))
         } else {
-          let value = UInt64(round << 8 | position) | (random.randomBelow(3) == 0 ? KeyTree.uncounted : 0)
+          let value =
+            UInt64(round << 8 | position) | (random.randomBelow(3) == 0 ? KeyTree.uncounted : 0)
           #expect(tree.set(key, to: value) == model.updateValue(value, forKey: key))
         }
       }

@@ -41,7 +41,8 @@ import Testing
   @Test func `a time survives formatting and parsing`() {
     var random = PRNG(seed: 3)
     for _ in 0..<20_000 {
-      let seconds = Int64(random.randomBelow(UInt64(253_402_300_800 + 62_135_596_800))) - 62_135_596_800
+      let seconds =
+        Int64(random.randomBelow(UInt64(253_402_300_800 + 62_135_596_800))) - 62_135_596_800
       let time = WallTime(milliseconds: seconds * 1000 + Int64(random.randomBelow(1000)))
       #expect(WallTime(rfc3339: time.rfc3339Nano) == time)
       #expect(WallTime(rfc3339: time.rfc3339Micro) == time)

@@ -28,7 +28,8 @@ import Testing
 
   @Test func `an overcommitted node does not reduce the free capacity of other nodes`() {
     let pods = [pod(on: "a", cpu: "9E"), pod(on: "a", cpu: "9E")]
-    let nodes = NodeResourceSummary.summaries(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
+    let nodes = NodeResourceSummary.summaries(
+      of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
     #expect(
       NodeResourcePool(nodes: nodes)[.cpu]
         == ResourceTotals(total: 3000, requested: .max, used: nil, free: 2000))
@@ -56,7 +57,8 @@ import Testing
 
   @Test func `amounts are formatted in Kubernetes units`() {
     let sizes: [Int64?] = [nil, 0, 1023, 1536, 640 << 20, .max]
-    #expect(sizes.map(TopResource.memory.formatAmount) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
+    #expect(
+      sizes.map(TopResource.memory.formatAmount) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
     #expect([250, 2000, 2500].map(TopResource.cpu.formatAmount) == ["250m", "2", "2500m"])
   }
 }

@@ -68,7 +68,8 @@ import Testing
   }
 
   @Test func `a local time is converted to RFC 3339, and an invalid one is rejected`() throws {
-    let local = try #require(WallTime(rfc3339: HistoryQuery.normalizedTimeArgument("2026-12-31 20:30")))
+    let local = try #require(
+      WallTime(rfc3339: HistoryQuery.normalizedTimeArgument("2026-12-31 20:30")))
     let utc = try #require(WallTime(rfc3339: "2026-12-31T20:30:00Z"))
     #expect(abs(local.milliseconds - utc.milliseconds) <= 14 * 3_600_000)
     #expect(throws: InvalidFlagError.self) { try HistoryQuery.normalizedTimeArgument("25:61") }

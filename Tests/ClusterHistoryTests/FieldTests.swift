@@ -109,7 +109,9 @@ import Testing
     let (names, values): ([String], [JSONValue?]) = (["a", "b", "c"], [nil, 1, 2, [3]])
     for _ in 0..<2000 {
       var versions = [JSONObject](repeating: object(["fixed": 0]), count: 3)
-      for index in 0..<9 { versions[index / 3][names[index % 3]] = values[generator.randomBelow(4)] }
+      for index in 0..<9 {
+        versions[index / 3][names[index % 3]] = values[generator.randomBelow(4)]
+      }
       let (before, after, current) = (versions[0], versions[1], versions[2])
       let nested = versions.map { object(["spec": .object($0)]) }
       var reversal = FieldReversal()
@@ -154,7 +156,9 @@ import Testing
       ]
       return object(["metadata": metadata, "spec": ["replicas": number], "status": ["n": number]])
     }
-    #expect(FieldChange.declaredChanges(from: version(1), to: version(2)).map(\.path) == ["spec.replicas"])
+    #expect(
+      FieldChange.declaredChanges(from: version(1), to: version(2)).map(\.path) == ["spec.replicas"]
+    )
   }
 
   @Test func `the data and the annotations of a Secret are hidden`() {

@@ -106,7 +106,8 @@ extension ClusterPlan {
     var random = PRNG(seed: seed)
     func flip() -> Bool { random.randomBelow(2) == 0 }
     var plan = singleHost(
-      members: 1 + 2 * random.randomBelow(3), nodes: 1 + random.randomBelow(3), apiServers: 1 + random.randomBelow(3))
+      members: 1 + 2 * random.randomBelow(3), nodes: 1 + random.randomBelow(3),
+      apiServers: 1 + random.randomBelow(3))
     if flip() {
       let roles: [HostRoles] = [.all, .node, .store, .controlPlane, [.store, .controlPlane]]
       let host = Host.sample(3, roles[random.randomBelow(roles.count)])

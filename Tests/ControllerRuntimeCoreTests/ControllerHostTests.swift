@@ -12,7 +12,9 @@ private struct Reaper: Controller {
   let collections = [pods]
   var reconciled: [String] = []
 
-  func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
+    -> [WorkKey]
+  {
     new.map { [.key($0.key)] } ?? []
   }
 
@@ -31,7 +33,9 @@ private struct Reaper: Controller {
   private var host = ControllerHost(Reaper(), seed: 1)
   private var now = Instant(nanoseconds: 0)
 
-  private func pod(_ name: String) -> JSONValue { Reaper.pods.address(of: name, in: "a").makeObject() }
+  private func pod(_ name: String) -> JSONValue {
+    Reaper.pods.address(of: name, in: "a").makeObject()
+  }
 
   /// Returns the subjects of the plans that start.
   private mutating func run() -> [String] {

@@ -73,7 +73,9 @@ import Testing
     #expect(
       try JSONValue(parsing: claims)["sub"]?.string == "system:serviceaccount:default:default")
     // The RFC's token has no key ID, so each key is tried.
-    #expect(throws: Never.self) { try TokenVerifier([key, other]).verifiedClaims(of: Self.rfcToken) }
+    #expect(throws: Never.self) {
+      try TokenVerifier([key, other]).verifiedClaims(of: Self.rfcToken)
+    }
     #expect(throws: TokenError.unknownKey(Self.foreignKeyID)) {
       try TokenVerifier([other]).verifiedClaims(of: Self.foreignToken)
     }

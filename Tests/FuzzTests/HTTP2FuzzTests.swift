@@ -15,7 +15,8 @@ enum Conversation {
       for _ in 0..<random.randomBelow(4) {
         fields.append(Bytes("x-\(random.randomBelow(9))"), Bytes(String(random.next())))
       }
-      client.sendHeaders(stream: stream, fields, endStream: random.randomBool(Probability(1, in: 5)))
+      client.sendHeaders(
+        stream: stream, fields, endStream: random.randomBool(Probability(1, in: 5)))
       for _ in 0..<random.randomBelow(3) where !client.isCongested(stream: stream) {
         let count = random.randomBelow(random.randomBool(Probability(1, in: 9)) ? 30_000 : 300)
         if client.isEnded(stream: stream) { break }
@@ -205,7 +206,8 @@ enum Conversation {
     for _ in 0..<200 {
       var fields = HeaderFields()
       for _ in 0..<mutation.random.randomBelow(10) {
-        fields.append(Bytes(mutation.noise(mutation.random.randomBelow(20))), Bytes(mutation.noise(9)))
+        fields.append(
+          Bytes(mutation.noise(mutation.random.randomBelow(20))), Bytes(mutation.noise(9)))
       }
       var block = HPACKEncoder.encode(fields).array
       // Add some literals to the table, so that later indices are valid.

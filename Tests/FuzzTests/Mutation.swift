@@ -36,7 +36,8 @@ struct Mutation {
     case 2: bytes.removeSubrange(position...)
     case 3: bytes.removeSubrange(position..<end)
     case 4: bytes.insert(contentsOf: noise(1 + random.randomBelow(20)), at: position)
-    case 5: bytes.insert(contentsOf: Array(bytes[position..<end]), at: random.randomBelow(bytes.count))
+    case 5:
+      bytes.insert(contentsOf: Array(bytes[position..<end]), at: random.randomBelow(bytes.count))
     case 6: for offset in position..<end { bytes[offset] = 0xFF }
     default: for offset in position..<end { bytes[offset] = UInt8(random.randomBelow(256)) }
     }
@@ -51,7 +52,8 @@ struct Mutation {
     var pieces: [Bytes] = []
     var rest = bytes[...]
     while !rest.isEmpty {
-      let piece = rest.prefix(1 + random.randomBelow(random.randomBool(Probability(1, in: 2)) ? 8 : 4000))
+      let piece = rest.prefix(
+        1 + random.randomBelow(random.randomBool(Probability(1, in: 2)) ? 8 : 4000))
       pieces.append(Bytes(Array(piece)))
       rest = rest.dropFirst(piece.count)
     }

@@ -29,7 +29,8 @@ import Testing
     let holders = [digest(2): "/pod"]
     try catalog.removeTagOrImage("r.io/a:x", holders: holders)
     #expect(
-      errorMessage { try catalog.removeTagOrImage("r.io/a:y", holders: holders) }.contains("use by /pod"))
+      errorMessage { try catalog.removeTagOrImage("r.io/a:y", holders: holders) }.contains(
+        "use by /pod"))
     try catalog.removeTagOrImage(digest(1).short, holders: holders)
     try catalog.removeTagOrImage("r.io/a:y", holders: [:])
     #expect(catalog.images.isEmpty)
@@ -49,7 +50,9 @@ import Testing
       image(1, "held"), image(2, "fresh"), image(3, "old"), image(4, "older"), image(5, "built"),
       image(6, "built"))
     let seconds = [digest(2): 119, digest(3): 200, digest(4): 300, digest(5): 250, digest(6): 900]
-    let gone = (0..<4).map { _ in catalog.evictLeastRecentlyUsed(idleTimes: seconds.mapValues { .seconds($0) })?.id }
+    let gone = (0..<4).map { _ in
+      catalog.evictLeastRecentlyUsed(idleTimes: seconds.mapValues { .seconds($0) })?.id
+    }
     #expect(gone == [digest(4), digest(5), digest(3), nil])
   }
 
@@ -57,7 +60,9 @@ import Testing
     var catalog = catalog(image(1, "held"), image(2, "new"))
     var policy = ImageCollectionPolicy()
     policy.idleTimeMin = .zero
-    let gone = (0..<2).map { _ in catalog.evictLeastRecentlyUsed(idleTimes: [digest(2): .zero], policy: policy)?.id }
+    let gone = (0..<2).map { _ in
+      catalog.evictLeastRecentlyUsed(idleTimes: [digest(2): .zero], policy: policy)?.id
+    }
     #expect(gone == [digest(2), nil])
   }
 }

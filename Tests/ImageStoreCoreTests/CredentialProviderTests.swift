@@ -43,7 +43,8 @@ let providerConfig = """
         """
       let start = Instant(nanoseconds: 0)
       var cache = CredentialCache()
-      cache.store(try provider.parseResponse(Bytes(output), for: ImageReference("r.io/a:1")), at: start)
+      cache.store(
+        try provider.parseResponse(Bytes(output), for: ImageReference("r.io/a:1")), at: start)
       let hits = names.compactMap { cache.secrets(for: $0, at: start + .seconds(seconds)) }
       #expect(hits.flatMap(\.all).count == expected, "\(fields)")
     }
@@ -59,7 +60,8 @@ let providerConfig = """
     for (old, new, start) in cases {
       let text = Bytes(providerConfig.replacing(bytes: old, with: new))
       #expect(
-        errorMessage { try CredentialProvider.parseProviders(in: text, file: "f") }.hasPrefix("f: " + start))
+        errorMessage { try CredentialProvider.parseProviders(in: text, file: "f") }.hasPrefix(
+          "f: " + start))
     }
   }
 }

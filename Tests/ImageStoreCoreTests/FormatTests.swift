@@ -55,7 +55,9 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
   }
 
   @Test func `an index falls back to the 32-bit architecture`() throws {
-    func choice(for host: String, among platforms: String...) throws -> ImageManifest.ManifestOrIndex {
+    func choice(for host: String, among platforms: String...) throws
+      -> ImageManifest.ManifestOrIndex
+    {
       let entries = platforms.enumerated().map { index, platform in
         let (name, variant) = platform.splitOnce(at: "/")
         return """
@@ -66,7 +68,8 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       let index = #"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#
       return try ImageManifest.parse(Bytes(index), for: Platform(architecture: host))
     }
-    let second = ImageManifest.ManifestOrIndex.index(chosen: BlobDescriptor(digest: digest(1), sizeBytes: 1))
+    let second = ImageManifest.ManifestOrIndex.index(
+      chosen: BlobDescriptor(digest: digest(1), sizeBytes: 1))
     #expect(try choice(for: "amd64", among: "arm64", "386") == second)
     #expect(try choice(for: "amd64", among: "386", "amd64/v2") == second)
     #expect(try choice(for: "arm64", among: "arm/v6", "arm/v7", "386") == second)
@@ -80,13 +83,16 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       sample[offset] = UInt8(value)
     }
     func interpreter(of file: [UInt8]) -> String? {
-      ELFProgram.interpreterPath { count, offset in Bytes(file).dropFirst(Int(offset)).prefix(count) }
+      ELFProgram.interpreterPath { count, offset in Bytes(file).dropFirst(Int(offset)).prefix(count)
+      }
     }
     #expect(interpreter(of: sample) == "/lib/ld.so")
     var random = PRNG(seed: 1)
     for _ in 0..<1000 {
       var file = sample
-      for _ in 0...random.randomBelow(8) { file[4 + random.randomBelow(116)] = [0, 1, 0xFF][random.randomBelow(3)] }
+      for _ in 0...random.randomBelow(8) {
+        file[4 + random.randomBelow(116)] = [0, 1, 0xFF][random.randomBelow(3)]
+      }
       #expect((interpreter(of: file)?.utf8.count ?? 0) <= file.count)
     }
   }
@@ -146,7 +152,10 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     let readers: [(String, (Bytes) throws -> Void)] = [
       (Self.index, { _ = try ImageManifest.parse($0, for: .host) }),
       (Self.index, { _ = try ArchiveIndex.parseEntries(oci: $0) }),
-      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = AuthenticationChallenge.parseAll(in: $0.name) }),
+      (
+        #"Bearer realm="https://a/b",scope="c\"d", e=f"#,
+        { _ = AuthenticationChallenge.parseAll(in: $0.name) }
+      ),
       (
         secretFile(["https://a*b*.io:1/v2/c"]),
         { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }
@@ -178,7 +187,9 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       for _ in 0..<1000 {
         var bytes = complete
         for _ in 0...random.randomBelow(3) {
-          let byte = random.randomBool(Probability(1, in: 2)) ? complete[random.randomBelow(complete.count)] : nil
+          let byte =
+            random.randomBool(Probability(1, in: 2))
+            ? complete[random.randomBelow(complete.count)] : nil
           bytes[random.randomBelow(bytes.count)] = byte ?? UInt8(truncatingIfNeeded: random.next())
         }
         #expect(!errorMessage { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })

@@ -57,12 +57,14 @@ import Testing
   /// Returns an archive with one file that has these PAX records and contents.
   private static func sparse(_ records: [String], _ contents: String) -> Bytes {
     let text = records.map { "\($0.utf8.count + 15) GNU.sparse.\($0)\n" }.joined()
-    let pax = TarWriter.fileHeaderAndPadding(TarPath("pax"), sizeBytes: Int64(text.utf8.count), mode: 0)
+    let pax = TarWriter.fileHeaderAndPadding(
+      TarPath("pax"), sizeBytes: Int64(text.utf8.count), mode: 0)
     var header = pax.header.array
     header[156] = UInt8(ascii: "x")
     let sum = String(TarHeader.checksum(of: header), radix: 8)
     header.replaceSubrange(148..<156, with: (sum + "        ").utf8.prefix(8))
-    let file = TarWriter.fileHeaderAndPadding(TarPath("f"), sizeBytes: Int64(contents.utf8.count), mode: 0)
+    let file = TarWriter.fileHeaderAndPadding(
+      TarPath("f"), sizeBytes: Int64(contents.utf8.count), mode: 0)
     return Bytes(joining: [
       Bytes(header), Bytes(text), pax.padding, file.header, Bytes(contents), file.padding,
     ])

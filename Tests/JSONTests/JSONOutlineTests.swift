@@ -42,7 +42,8 @@ import Testing
         switch random.randomBelow(3) {
         case 0: text.remove(at: position)
         case 1: text[position] = text[Int(random.randomBelow(UInt64(text.count)))]
-        default: text.insert(Array(#"{}[]",:\ 01.-eu"#.utf8)[Int(random.randomBelow(15))], at: position)
+        default:
+          text.insert(Array(#"{}[]",:\ 01.-eu"#.utf8)[Int(random.randomBelow(15))], at: position)
         }
       }
       guard let outline = JSONMemberOffsets(Bytes(text)) else { continue }

@@ -216,6 +216,7 @@ extension PRNG {
   }
 
   private mutating func pointer() -> String {
-    (0..<randomBelow(4)).map { _ in "/" + ["a", "b", "c", "0", "1", "-", "~0"][randomBelow(7)] }.joined()
+    (0..<randomBelow(4)).map { _ in "/" + ["a", "b", "c", "0", "1", "-", "~0"][randomBelow(7)] }
+      .joined()
   }
 }

@@ -38,6 +38,8 @@ import Testing
 
   @Test func `the reader rejects unknown fields`() throws {
     try spec.rejectUnknownMembers(["name", "on"], ignoring: ["ports"])
-    #expect(message { try root.rejectUnknownMembers(["specs"]) } == "spec: unknown field; did you mean specs?")
+    #expect(
+      message { try root.rejectUnknownMembers(["specs"]) }
+        == "spec: unknown field; did you mean specs?")
   }
 }

@@ -151,7 +151,9 @@ private func address(_ value: JSONValue?) -> UInt? {
       var text = original
       for _ in 0..<random.randomBelow(3) {
         let address = start.utf8.count + random.randomBelow(text.count - start.utf8.count)
-        let inserted = (0..<random.randomBelow(2)).map { _ in damage[random.randomBelow(damage.count)] }
+        let inserted = (0..<random.randomBelow(2)).map { _ in
+          damage[random.randomBelow(damage.count)]
+        }
         text.replaceSubrange(address..<address + random.randomBelow(2), with: inserted)
       }
       let shared = try? JSONValue(parsing: Bytes(text), sharing: &subtrees)

@@ -49,7 +49,8 @@ private func randomValue(_ random: inout PRNG, depth: Int) -> JSONValue {
   case 1: return .bool(random.randomBelow(2) == 0)
   case 2: return .number(JSONNumber(Int64(bitPattern: random.next() >> random.randomBelow(60))))
   case 3, 4: return .string(randomString(&random))
-  case 5: return .array((0..<random.randomBelow(4)).map { _ in randomValue(&random, depth: depth + 1) })
+  case 5:
+    return .array((0..<random.randomBelow(4)).map { _ in randomValue(&random, depth: depth + 1) })
   default:
     var object = JSONObject()
     for _ in 0..<random.randomBelow(4) {

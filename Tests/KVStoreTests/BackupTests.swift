@@ -13,7 +13,8 @@ import Testing
       if random.randomBool(Probability(1, in: 5)) {
         try store.delete(key, random.randomBool(Probability(1, in: 8)) ? Bytes(key.text + "9") : "")
       } else {
-        try store.put(key, Bytes("v\(step)"), lease: random.randomBool(Probability(1, in: 6)) ? 5 : 0)
+        try store.put(
+          key, Bytes("v\(step)"), lease: random.randomBool(Probability(1, in: 6)) ? 5 : 0)
       }
     }
     try store.compact(200)

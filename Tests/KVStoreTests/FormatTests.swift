@@ -199,7 +199,8 @@ private let batch = CommandBatch(
         for offset in position..<min(bytes.count, position + 1 + random.randomBelow(9)) {
           bytes[offset] = UInt8(random.randomBelow(256))
         }
-      case 3: bytes.removeSubrange(position..<min(bytes.count, position + 1 + random.randomBelow(9)))
+      case 3:
+        bytes.removeSubrange(position..<min(bytes.count, position + 1 + random.randomBelow(9)))
       default: bytes.insert(UInt8(random.randomBelow(256)), at: position)
       }
       if bytes.isEmpty { bytes = [0] }

@@ -18,7 +18,9 @@ import Testing
   }
 
   private func finish() {
-    while store.space.isCompacting { store.space.advanceCompaction(bytesMax: 1000, leavesHoles: true) }
+    while store.space.isCompacting {
+      store.space.advanceCompaction(bytesMax: 1000, leavesHoles: true)
+    }
   }
 
   /// The number of initial segments that were replaced.

@@ -42,7 +42,9 @@ import Testing
         store.finishCompaction()
       }
       var (response, buffer) = (reading.response, ByteBuffer())
-      while !response.isWritten { response.writeNextPart(bytesMax: 1 + random.randomBelow(200), into: &buffer) }
+      while !response.isWritten {
+        response.writeNextPart(bytesMax: 1 + random.randomBelow(200), into: &buffer)
+      }
       #expect(buffer.count == response.byteCount)
       #expect(try RangeResponse(decoding: buffer.take()) == expected)
     }
@@ -90,7 +92,9 @@ private struct ModelRun {
 
   mutating func key() -> Bytes { Self.keys[random.randomBelow(Self.keys.count)] }
 
-  mutating func end() -> Bytes { (["", "", "\0", "b", "a0", "c"] as [Bytes])[random.randomBelow(6)] }
+  mutating func end() -> Bytes {
+    (["", "", "\0", "b", "a0", "c"] as [Bytes])[random.randomBelow(6)]
+  }
 
   mutating func step(_ step: Int) throws {
     switch random.randomBelow(24) {
@@ -106,7 +110,8 @@ private struct ModelRun {
     case 20: congest()
     case 21: if step % 5 == 0 { try restart() }
     default:
-      store.space.advanceCompaction(bytesMax: 1 << random.randomBelow(12), leavesHoles: random.randomBelow(4) > 0)
+      store.space.advanceCompaction(
+        bytesMax: 1 << random.randomBelow(12), leavesHoles: random.randomBelow(4) > 0)
     }
     if random.randomBelow(3) > 0 { try pump() }
     #expect(store.space.revision == model.revision)
@@ -168,7 +173,8 @@ private struct ModelRun {
     let revision = max(0, model.revision - Int64(random.randomBelow(20)))
     let limit = Int64(random.randomBelow(4))
     let request = RangeRequest(
-      key: start, rangeEnd: end, limit: limit, revision: revision, countOnly: random.randomBelow(5) == 0)
+      key: start, rangeEnd: end, limit: limit, revision: revision,
+      countOnly: random.randomBelow(5) == 0)
     if revision > 0 && revision < model.compacted {
       #expect(throws: KVError.compacted) { try store.range(request) }
       return
@@ -229,7 +235,8 @@ private struct ModelRun {
   mutating func watch() throws {
     guard watches.count < 12 else { return }
     let stream = UInt64(1 + random.randomBelow(3))
-    let start = random.randomBelow(2) == 0 ? 0 : max(1, model.revision - 10 + Int64(random.randomBelow(14)))
+    let start =
+      random.randomBelow(2) == 0 ? 0 : max(1, model.revision - 10 + Int64(random.randomBelow(14)))
     let create = WatchCreateRequest(
       key: key(), rangeEnd: end(), startRevision: start,
       filters: random.randomBelow(4) == 0 ? [.nodelete] : [], prevKv: random.randomBelow(2) == 0)

@@ -153,7 +153,8 @@ import Testing
       body.write(littleEndian: CRC32C.checksum(Bytes(bytes)))
       if (try? KeySpaceRestorer.segments(of: body.take())) != nil { restored += 1 }
       let kind = AuthChange.Kind(rawValue: UInt64(random.randomBelow(12))) ?? .enable
-      let request = Bytes((0..<random.randomBelow(8)).map { _ in [10, 18, 1, 0, 97][random.randomBelow(5)] })
+      let request = Bytes(
+        (0..<random.randomBelow(8)).map { _ in [10, 18, 1, 0, 97][random.randomBelow(5)] })
       store.identity = .store
       _ = try? store.apply(.auth, AuthChange(kind, request: request, secret: "").encoded)
     }

@@ -395,7 +395,9 @@ import Testing
 
   private func injectFault(_ simulation: Simulation) {
     let key = "k\(simulation.random.randomBelow(8))"
-    let value = simulation.random.randomBool(Probability(2, in: 5)) ? nil : "v\(simulation.random.randomBelow(3))"
+    let value =
+      simulation.random.randomBool(Probability(2, in: 5))
+      ? nil : "v\(simulation.random.randomBelow(3))"
     let replica = simulation.replicas[simulation.random.randomBelow(simulation.replicas.count)]
     if replica.hasStopped {
       simulation.kill(replica)

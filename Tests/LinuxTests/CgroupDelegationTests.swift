@@ -36,7 +36,8 @@ import Testing
 
   @Test func `controllers that are already enabled are not written again`() throws {
     let tree = try Tree(top: "cpu memory\n", below: "cpu memory\n")
-    #expect(tree.hierarchy.delegateControllers(["cpu", "memory"], below: tree.root + "/keelson").isEmpty)
+    #expect(
+      tree.hierarchy.delegateControllers(["cpu", "memory"], below: tree.root + "/keelson").isEmpty)
     #expect(try tree.text("") == "cpu memory\n" && tree.text("keelson/") == "cpu memory\n")
     try Files.removeTree(tree.root)
   }

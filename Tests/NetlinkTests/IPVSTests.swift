@@ -69,7 +69,8 @@ import Testing
         "07" + destination("08000300030000000800040001000000")
       ),
     ]
-    let batch = try IPVSRequestBuilder(message(Self.familyResponse)).encodeBatch(table.map(\.command)[...])
+    let batch = try IPVSRequestBuilder(message(Self.familyResponse)).encodeBatch(
+      table.map(\.command)[...])
     let written = try NetlinkMessage.decodeAll(in: batch.bytes)
     #expect(written.map(\.type) == table.map { _ in 0x20 })
     for (row, ours) in zip(table, written) {
@@ -117,7 +118,9 @@ import Testing
       for round in 0..<1000 {
         var bytes = allFields.array
         if round.isMultiple(of: 4) { bytes.removeLast(random.randomBelow(bytes.count)) }
-        for _ in 0..<3 { bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(1 << (round % 9))) }
+        for _ in 0..<3 {
+          bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(1 << (round % 9)))
+        }
         do { _ = try read(NetlinkMessage(type: 0, header: Bytes(bytes))) } catch { rejections += 1 }
       }
       #expect((1..<1000).contains(rejections))

@@ -70,7 +70,9 @@ import Testing
     for round in 0..<4000 {
       var bytes = Array(intact.prefix(8 + random.randomBelow(intact.count)))
       bytes[0] = UInt8(bytes.count)
-      for _ in 0..<3 { bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(1 << (round % 9))) }
+      for _ in 0..<3 {
+        bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(1 << (round % 9)))
+      }
       do throws(NetlinkError) {
         for message in try NetlinkMessage.decodeAll(in: Bytes(bytes)) {
           switch round % 4 {

@@ -45,7 +45,8 @@ import Testing
     case 0: return .range(range(&random))
     case 1, 2:
       let responses = (0..<random.randomBelow(3)).map { _ in
-        ResponseOp(response: random.randomBool(Probability(1, in: 4)) ? nil : .range(range(&random)))
+        ResponseOp(
+          response: random.randomBool(Probability(1, in: 4)) ? nil : .range(range(&random)))
       }
       return .txn(
         TxnResponse(
@@ -88,9 +89,11 @@ import Testing
       let call = ContainerCall(
         uid: uid, spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: random.randomBelow(3),
         process: ProcessIdentity(pid: 7, startTicks: 9, boot: "b"),
-        purpose: purposes[random.randomBelow(4)], action: .sleep(seconds: 0), address: "", timeout: .zero)
+        purpose: purposes[random.randomBelow(4)], action: .sleep(seconds: 0), address: "",
+        timeout: .zero)
       return .callCompleted(call, outcomes[random.randomBelow(4)])
-    case 4: return .observed(uid: uid, record, isSupervised: random.randomBool(Probability(1, in: 2)))
+    case 4:
+      return .observed(uid: uid, record, isSupervised: random.randomBool(Probability(1, in: 2)))
     default: return .supervisorExited(uid: uid, .failed("no"))
     }
   }

@@ -27,7 +27,8 @@ import Testing
   }
 
   private func plan(
-    _ containerContext: JSONValue, on other: ContainerHostProperties? = nil, imageVolumes: [String] = []
+    _ containerContext: JSONValue, on other: ContainerHostProperties? = nil,
+    imageVolumes: [String] = []
   ) throws -> OCIBundlePlan {
     var spec = ContainerSpec(name: "c", arguments: ["sh"])
     spec.oci = OCIContainer(imageName: "i", image: LocalImage(id: "i"))
@@ -123,7 +124,9 @@ import Testing
     #expect(try ContainerProcessSettings(decoding: process.encoded) == process)
     #expect(throws: HostFailure.self) { try plan(appArmorContext).makeContainerProcess() }
     let levelled: JSONValue = ["seLinuxOptions": ["level": "s0"]]
-    #expect(throws: HostFailure.self) { try plan(levelled, on: hostWithModules).makeContainerProcess() }
+    #expect(throws: HostFailure.self) {
+      try plan(levelled, on: hostWithModules).makeContainerProcess()
+    }
     #expect(try plan(levelled).makeContainerProcess().allowsDirectEntry)
   }
 
@@ -161,7 +164,9 @@ import Testing
     func corrupted(_ text: String) -> Bytes {
       let characters = Array(":,\n-09/ \0".utf8) + [0xff]
       return Bytes(
-        text.utf8.map { random.randomBelow(150) == 0 ? characters[random.randomBelow(characters.count)] : $0 })
+        text.utf8.map {
+          random.randomBelow(150) == 0 ? characters[random.randomBelow(characters.count)] : $0
+        })
     }
     var parsedCount = 0
     for _ in 0..<1000 {
@@ -174,7 +179,8 @@ import Testing
       plan.accounts = accounts
       plan.seccomp = try? SeccompProfile(corrupted(profile), path: "p")
       _ = try configuration(plan)
-      _ = try? ContainerProcessSettings(decoding: corrupted(plan.makeContainerProcess().encoded.text))
+      _ = try? ContainerProcessSettings(
+        decoding: corrupted(plan.makeContainerProcess().encoded.text))
       let read = try security(
         containerContext, pod: ["fsGroup": 3, "supplementalGroupsPolicy": "Strict"])
       #expect(try ContainerSecurityContext(StateFileReader(holding: read.json)) == read)

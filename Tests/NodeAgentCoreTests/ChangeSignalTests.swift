@@ -16,7 +16,8 @@ import Testing
       "metadata": ["annotations": ["keelson.dev/signal-on-change": .string(annotation)]],
       "spec": ["containers": containers, "initContainers": sidecars],
     ]
-    return VolumeChangeSignal.parseSignals(of: CoreV1.Pod(value: pod), configurationVolumes: ["map", "key"])
+    return VolumeChangeSignal.parseSignals(
+      of: CoreV1.Pod(value: pod), configurationVolumes: ["map", "key"])
   }
 
   @Test(
@@ -34,7 +35,8 @@ import Testing
     var random = PRNG(seed: 1)
     let pieces = ["=", ",", " ", "web", "HUP", "../", "é"]
     for _ in 0..<500 {
-      let text = (0..<random.randomBelow(9)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      let text = (0..<random.randomBelow(9)).map { _ in pieces[random.randomBelow(pieces.count)] }
+        .joined()
       #expect(
         signals(text).allSatisfy { $0.volumes.isEmpty != ["web", "logs"].contains($0.container) })
     }

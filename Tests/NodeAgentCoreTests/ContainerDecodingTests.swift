@@ -49,7 +49,8 @@ import Testing
     let setup = try setup(#""env":[]"#)
     var image = LocalImage(id: "sha256:1")
     image.environment = ["HOSTNAME=0.0.0.0"]
-    let spec = try setup.templates[0].makeContainerSpec(image: image, in: setup, decodingContext: reading)
+    let spec = try setup.templates[0].makeContainerSpec(
+      image: image, in: setup, decodingContext: reading)
     #expect(spec.environment.filter { $0.name == "HOSTNAME" }.map(\.value) == ["0.0.0.0"])
   }
 

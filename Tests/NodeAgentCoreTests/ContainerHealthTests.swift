@@ -13,7 +13,8 @@ import Testing
   }
 
   private func health(
-    _ traits: ContainerLifecycleSettings = ContainerLifecycleSettings(), previous: ContainerExit? = nil,
+    _ traits: ContainerLifecycleSettings = ContainerLifecycleSettings(),
+    previous: ContainerExit? = nil,
     ran: Duration = .zero
   ) -> ContainerHealth {
     let running = RunningProcess(

@@ -14,9 +14,11 @@ import Testing
   ) throws -> DeviceAllocation {
     let request = DeviceRequest(
       container: container, counts: ["r/r": count], predecessors: predecessors)
-    let choice = try DeviceCandidates(of: "r/r", for: request, among: devices, own: own, others: others)
+    let choice = try DeviceCandidates(
+      of: "r/r", for: request, among: devices, own: own, others: others)
     return DeviceAllocation(
-      of: choice.chooseDeviceIDs(preferring: preferred), for: choice, by: plugin, response: PluginMessage(),
+      of: choice.chooseDeviceIDs(preferring: preferred), for: choice, by: plugin,
+      response: PluginMessage(),
       boot: "")
   }
 
@@ -85,7 +87,8 @@ import Testing
     var (random, accepted) = (PRNG(seed: 1), 0)
     for _ in 0..<5000 {
       let pieces: [UInt8] = [0, 1, 2, 4, 8, 10, 18, 26, 34, 42, 0x80, 0xFF]
-      let bytes = Bytes((0..<random.randomBelow(14)).map { _ in pieces[random.randomBelow(pieces.count)] })
+      let bytes = Bytes(
+        (0..<random.randomBelow(14)).map { _ in pieces[random.randomBelow(pieces.count)] })
       guard let message = try? PluginMessage(decoding: bytes) else { continue }
       accepted += 1
       var plugin = plugin

@@ -123,7 +123,9 @@ extension APICall {
       (201, #"{"status":{"token":"t"}}"#, "the API server returned status 201 without a token"),
     ]
     for (status, body, reason) in reasons {
-      #expect(request.parseResponse(status: status, body: body) == .failure(request.makeFetchFailure(reason)))
+      #expect(
+        request.parseResponse(status: status, body: body)
+          == .failure(request.makeFetchFailure(reason)))
     }
   }
 }

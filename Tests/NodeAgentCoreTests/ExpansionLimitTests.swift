@@ -30,7 +30,8 @@ import Testing
     var image = LocalImage(id: "")
     image.command = ["true"]
     do throws(PodError) {
-      _ = try setup.templates[0].makeContainerSpec(image: image, in: setup, decodingContext: reading)
+      _ = try setup.templates[0].makeContainerSpec(
+        image: image, in: setup, decodingContext: reading)
       _ = try setup.volumes.desiredContents(
         sources: sources, tokens: [:], fields: setup.fieldResolver(for: reading))
       return ""

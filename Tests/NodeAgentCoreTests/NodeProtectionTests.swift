@@ -29,7 +29,9 @@ import Testing
   @Test func `a memory reservation above the capacity does not limit running pods`() {
     var resources = NodeResourceSettings()
     #expect(
-      [resources.addReservation(.memory, "8Ei"), resources.addReservation(.memory, "8Ei")] == [true, true])
+      [resources.addReservation(.memory, "8Ei"), resources.addReservation(.memory, "8Ei")] == [
+        true, true,
+      ])
     let settings = resources.parentCgroupSettings(.v2, on: host, pidCapacity: nil)
     #expect(settings.map(\.file) == ["cpu.weight", "pids.max"])
     #expect(resources.allocatable(on: host, eviction: EvictionSettings()).memoryKibibytes == 0)
@@ -42,7 +44,9 @@ import Testing
     #expect(try onlyCrun.program(of: "") == "crun")
     #expect(throws: PodError.self) { try onlyCrun.program(of: "runc") }
     handlers.defaultName = "nvidia"
-    #expect(try handlers.resolvingInstalledHandlers { $0 == "crun" }.program(of: "") == "nvidia-container-runtime")
+    #expect(
+      try handlers.resolvingInstalledHandlers { $0 == "crun" }.program(of: "")
+        == "nvidia-container-runtime")
   }
 
   private func profile(

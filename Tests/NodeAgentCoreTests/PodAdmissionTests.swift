@@ -48,7 +48,8 @@ import Testing
     let admission = try admission([
       Self.requesting("cpu", "1500m"), #"{"containers":[{"name":"a","ports":[{"hostPort":80}]}]}"#,
     ])
-    let failure = admission.admissionFailure(of: try requirements(spec), nodeLabels: ["disk": "hdd"])
+    let failure = admission.admissionFailure(
+      of: try requirements(spec), nodeLabels: ["disk": "hdd"])
     #expect(failure == PodFailure(reason: reason, message: message))
   }
 

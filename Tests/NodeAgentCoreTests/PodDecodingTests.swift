@@ -223,7 +223,9 @@ import Testing
       for _ in 0..<700 {
         var mutated = bytes
         mutated[random.randomBelow(mutated.count)] = UInt8(random.randomBelow(256))
-        if random.randomBool(Probability(1, in: 3)) { mutated.removeLast(random.randomBelow(mutated.count)) }
+        if random.randomBool(Probability(1, in: 3)) {
+          mutated.removeLast(random.randomBelow(mutated.count))
+        }
         for decode in [Self.decodesDesiredState, Self.decodesObservedState, Self.decodesSpec]
         where !decode(Bytes(mutated)) {
           rejected += 1

@@ -57,7 +57,8 @@ import Testing
     }
     let range = IPRange(NetworkSettings().serviceRange)
     #expect(
-      !PodLink(attachment).hostPortScript(podAddress: range.first, serviceRange: range).contains("192"))
+      !PodLink(attachment).hostPortScript(podAddress: range.first, serviceRange: range).contains(
+        "192"))
   }
 
   // CNI specification 1.1, section 3, "Deriving request configuration from plugin configuration".
@@ -82,7 +83,9 @@ import Testing
   @Test func `plugins are given the highest version that the list offers`() throws {
     let versions = #""cniVersion":"0.3.1","cniVersions":["0.4.0","1.0.0","9.0.0"]"#
     let chain = try chain(Self.list.replacing(#""cniVersion":"1.0.0""#, with: versions))
-    #expect(try JSONValue(parsing: chain.plugins[0].podCommandInput(previous: nil))["cniVersion"] == "1.0.0")
+    #expect(
+      try JSONValue(parsing: chain.plugins[0].podCommandInput(previous: nil))["cniVersion"]
+        == "1.0.0")
   }
 
   // CNI specification 1.1, section 2.
@@ -109,7 +112,9 @@ import Testing
       let failure = #expect(throws: HostFailure.self) { try chain(text) }
       #expect(failure?.message.contains(words) == true, "\(text)")
     }
-    #expect(CNIChain.selectConfigurationFile(among: ["2.conf", "0.conf.old", "1.conflist"]) == "1.conflist")
+    #expect(
+      CNIChain.selectConfigurationFile(among: ["2.conf", "0.conf.old", "1.conflist"])
+        == "1.conflist")
   }
 
   @Test func `the pod's addresses are read from results of every version`() throws {
@@ -144,7 +149,9 @@ import Testing
       let readable = (0..<500).count { _ in
         var bytes = complete.array
         let position = random.randomBelow(bytes.count)
-        bytes[position..<position + random.randomBelow(2)] = [alphabet[random.randomBelow(alphabet.count)]]
+        bytes[position..<position + random.randomBelow(2)] = [
+          alphabet[random.randomBelow(alphabet.count)]
+        ]
         return (try? read(Bytes(bytes))) != nil
       }
       #expect(readable > 0, "all damage to \(complete) was refused at the door")

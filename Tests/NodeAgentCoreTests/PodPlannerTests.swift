@@ -51,7 +51,8 @@ import Testing
       isReleased: isReleased)
   }
 
-  private func stop(_ milliseconds: Int64, _ generation: Int64) -> DesiredContainerState.StopRequest {
+  private func stop(_ milliseconds: Int64, _ generation: Int64) -> DesiredContainerState.StopRequest
+  {
     DesiredContainerState.StopRequest(graceMilliseconds: milliseconds, generation: generation)
   }
 

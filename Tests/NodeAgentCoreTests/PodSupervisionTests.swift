@@ -294,7 +294,9 @@ import Testing
 
   @Test func `if supervisors crash after any effect, each attempt runs once and leaks nothing`() {
     var settings = HollowRuntime.Settings()
-    (settings.supervisorLosses, settings.unobservedExits) = (Probability(1, in: 4), Probability(1, in: 2))
+    (settings.supervisorLosses, settings.unobservedExits) = (
+      Probability(1, in: 4), Probability(1, in: 2)
+    )
     var reasons: Set<ContainerExit.Reason> = []
     for seed: UInt64 in 0..<200 {
       var runtime = HollowRuntime(settings: settings, seed: seed)

@@ -52,7 +52,9 @@ import Testing
     func downward(_ item: String) -> String {
       text("'downwardAPI':{'items':[{'path':'f',\(item)}]}")
     }
-    func local(isReadOnly: Bool, groupChange: HostPath.GroupChangePolicy?) -> VolumeContents.BackingStorage {
+    func local(isReadOnly: Bool, groupChange: HostPath.GroupChangePolicy?)
+      -> VolumeContents.BackingStorage
+    {
       var path = HostPath("/l", .directory, groupChange: groupChange)
       path.fileSystem = .init(type: "", options: [], isReadOnly: isReadOnly)
       return .host(path)
@@ -185,7 +187,10 @@ import Testing
       PORT_53_UDP_ADDR=fd00::7 PORT_80_TCP=tcp://[fd00::7]:80 PORT_80_TCP_PROTO=tcp \
       PORT_80_TCP_PORT=80 PORT_80_TCP_ADDR=fd00::7
       """.split(separator: " ").map { "DB_1_\($0)" }
-    #expect(ServiceEnvironmentVariables.makeVariables(try json(text(token))).map { "\($0.name)=\($0.value)" } == expected)
+    #expect(
+      ServiceEnvironmentVariables.makeVariables(try json(text(token))).map {
+        "\($0.name)=\($0.value)"
+      } == expected)
   }
 
   @Test func `invalid specs never cause a crash or a path outside the volumes`() throws {
@@ -194,7 +199,9 @@ import Testing
     ]
     var random = PRNG(seed: 12)
     func mutated(_ value: JSONValue) -> JSONValue {
-      if random.randomBelow(30) == 0 { return invalidValues[random.randomBelow(invalidValues.count)] }
+      if random.randomBelow(30) == 0 {
+        return invalidValues[random.randomBelow(invalidValues.count)]
+      }
       if let elements = value.array { return .array(elements.map(mutated)) }
       guard let members = value.object?.members else { return value }
       return .object(JSONObject(members.map { .init(name: $0.name, value: mutated($0.value)) }))
@@ -204,7 +211,9 @@ import Testing
     for round in 0..<2000 {
       let pod = mutated(pods[round % pods.count])
       _ = ServiceEnvironmentVariables.makeVariables(pod)
-      _ = try? EphemeralStorageLimits(PodReader(pod["spec"], path: "spec")).violationMessage { _ in .max }
+      _ = try? EphemeralStorageLimits(PodReader(pod["spec"], path: "spec")).violationMessage { _ in
+        .max
+      }
       for volume in (try? contents(pod))?.volumes ?? [] {
         paths.insert(volume.name)
         if case .files(let files) = volume.backing { paths.formUnion(files.keys.map(\.string)) }

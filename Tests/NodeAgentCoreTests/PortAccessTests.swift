@@ -19,7 +19,8 @@ import Testing
 
   /// Responds to the next review, and returns its spec.
   @discardableResult
-  private func respond(_ status: JSONValue, to check: inout RequestAccessCheck) throws -> JSONValue? {
+  private func respond(_ status: JSONValue, to check: inout RequestAccessCheck) throws -> JSONValue?
+  {
     let review = try review(of: check)
     let response: JSONValue = ["status": status]
     check.handle(try review.parseResult(status: 201, body: Bytes(response.text())))
@@ -27,7 +28,8 @@ import Testing
   }
 
   @Test func `the token's user is reviewed for each permission in order`() throws {
-    var check = RequestAccessCheck(authorization: "bearer abc", node: "n1", permissions: permissions)
+    var check = RequestAccessCheck(
+      authorization: "bearer abc", node: "n1", permissions: permissions)
     let user: JSONValue = ["username": "ada", "uid": "7", "groups": ["dev"], "extra": ["k": ["v"]]]
     #expect(try respond(["authenticated": true, "user": user], to: &check) == ["token": "abc"])
     let attributes: JSONValue = [
@@ -47,7 +49,8 @@ import Testing
   }
 
   @Test func `malformed credentials need no review`() {
-    let long = Bytes("Bearer " + String(repeating: "a", count: RequestAccessCheck.tokenBytesMax + 1))
+    let long = Bytes(
+      "Bearer " + String(repeating: "a", count: RequestAccessCheck.tokenBytesMax + 1))
     let headers: [Bytes?] = [
       nil, "", "Bearer", "Bearer ", "Bearer a b", "Basic a", Bytes([0xFF]), long,
     ]
@@ -58,7 +61,8 @@ import Testing
   }
 
   @Test func `an incomplete response grants nothing`() throws {
-    let start = RequestAccessCheck(authorization: "Bearer abc", node: "n1", permissions: permissions)
+    let start = RequestAccessCheck(
+      authorization: "Bearer abc", node: "n1", permissions: permissions)
     let statuses: [JSONValue] = [
       ["allowed": true], ["authenticated": true], ["user": ["username": "ada"]],
       ["authenticated": true, "user": ["username": ""]],

@@ -27,11 +27,14 @@ import Testing
       ("1Ki", 1024), ("7.5%", 750), ("5%:100", 100), ("5%:1Gi", 500), ("100%", 0), ("", nil),
       ("101%", nil), ("-1", nil), ("nan%", nil), ("5%:6%", nil), ("5%:", nil), ("much", nil),
     ]
-    for (text, amount) in rows { #expect(EvictionThreshold(text)?.absoluteAmount(of: 10_000) == amount, "\(text)") }
+    for (text, amount) in rows {
+      #expect(EvictionThreshold(text)?.absoluteAmount(of: 10_000) == amount, "\(text)")
+    }
     var random = PRNG(seed: 1)
     let pieces = ["9", "99.999999999999999", "0", ".", "%", ":", "-", "e", "Ei", "inf", "0x"]
     for _ in 0..<2_000 {
-      let text = (0..<random.randomBelow(6)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      let text = (0..<random.randomBelow(6)).map { _ in pieces[random.randomBelow(pieces.count)] }
+        .joined()
       #expect(EvictionThreshold(text)?.absoluteAmount(of: .max) ?? 0 >= 0, "\(text)")
     }
   }
@@ -78,11 +81,13 @@ import Testing
         usage: PodResourceUsage(total: row.use << 20, containers: ["main": row.use << 20]))
     }
     func metThreshold(_ signal: PressureSignal) -> MetEvictionThreshold {
-      MetEvictionThreshold(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
+      MetEvictionThreshold(
+        signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
     }
     for (signal, expected) in [(PressureSignal.memory, "dcbaf"), (.processes, "acdfb")] {
       var evicted: [String] = []
-      while let next = metThreshold(signal).selectPodToEvict(among: pods.filter { !evicted.contains($0.uid) })
+      while let next = metThreshold(signal).selectPodToEvict(
+        among: pods.filter { !evicted.contains($0.uid) })
       {
         evicted.append(next.uid)
       }

@@ -14,7 +14,8 @@ import Testing
     var effects: [NodeRegistrationTracker.Effect] = []
     tracker.step(
       [.start, .store(.completed(StoreCallID(1), .range(page)))],
-      at: ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0)), into: &effects)
+      at: ClockReading(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0)),
+      into: &effects)
     return tracker.state
   }
 

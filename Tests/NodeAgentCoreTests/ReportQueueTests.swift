@@ -56,7 +56,8 @@ import Testing
     queue.replaceStoredValues(
       [stored(key, "1", 4), stored("/nodes/n1/actual/pods/old", "x", 5)], now: now)
     #expect(
-      queue.startNextWrite(now: now) == .init(key: "/nodes/n1/actual/node", value: "n", modRevision: 0))
+      queue.startNextWrite(now: now)
+        == .init(key: "/nodes/n1/actual/node", value: "n", modRevision: 0))
     #expect(
       queue.startNextWrite(now: now)
         == .init(key: "/nodes/n1/actual/pods/old", value: nil, modRevision: 5))

@@ -76,7 +76,8 @@ extension SandboxSpec {
     for row in table {
       var settings = NetworkSettings()
       settings.clusterDNS = row.hasClusterDNS ? ["10.96.0.10"] : []
-      let resolver = try SandboxSpec(members: row.members).resolverConfiguration(host: host, settings: settings)
+      let resolver = try SandboxSpec(members: row.members).resolverConfiguration(
+        host: host, settings: settings)
       #expect(resolver.text == row.text, "\(row.members)")
     }
   }

@@ -6,7 +6,8 @@ import Testing
 
 /// The order and the messages follow Kubernetes' "Node Shutdowns".
 @Suite struct `Graceful node shutdown` {
-  private let shutdown = NodeShutdownRequest(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
+  private let shutdown = NodeShutdownRequest(
+    id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
 
   private func shuttingDown() -> NodeHarness {
     var harness = NodeHarness()

@@ -76,7 +76,8 @@ import Testing
     let stream = Bytes(frames.flatMap(\.bytes))
     for cut in 0...stream.count {
       var reader = SupervisorFrameReader()
-      let read = try reader.readFrames(stream.prefix(cut)) + reader.readFrames(stream.dropFirst(cut))
+      let read =
+        try reader.readFrames(stream.prefix(cut)) + reader.readFrames(stream.dropFirst(cut))
       #expect(read == frames.map(\.frame))
     }
   }
@@ -109,7 +110,8 @@ import Testing
         var bytes = complete.array
         let position = random.randomBelow(bytes.count)
         let byte = random.randomBelow(2) == 0 ? UInt8(ascii: "9") : UInt8(random.randomBelow(256))
-        bytes[position...position] = ArraySlice(repeating: byte, count: 1 + 5 * random.randomBelow(4))
+        bytes[position...position] = ArraySlice(
+          repeating: byte, count: 1 + 5 * random.randomBelow(4))
         return (try? decode(Bytes(bytes))) == nil
       }
       #expect((1..<300).contains(rejections))

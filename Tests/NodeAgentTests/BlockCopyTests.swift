@@ -37,7 +37,9 @@ import Testing
   }
 
   @Test func `written blocks are parsed from kernel trace events, unless events were lost`() {
-    func bytes(_ line: Substring) -> Range<UInt64>? { BlockWriteTrace.parseByteRange(ofEvent: line) }
+    func bytes(_ line: Substring) -> Range<UInt64>? {
+      BlockWriteTrace.parseByteRange(ofEvent: line)
+    }
     #expect(bytes("block_rq_complete: 7,0 WS () 2048 + 8 [0]") == 1_048_576..<1_052_672)
     #expect(bytes("block_rq_complete: 7,3 WSM () 2 + 2 be,0,3 [0]") == 1024..<2048)
     #expect(bytes("block_rq_complete: 7,0 FF () 18446744073709551615 + 0 [0]")?.isEmpty == true)

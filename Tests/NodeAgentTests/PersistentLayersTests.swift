@@ -29,7 +29,9 @@ import Testing
   }
 
   private func sweep(times: Int) throws {
-    _ = try (0..<times).reduce([:]) { counts, _ in try layers.removeUnreferencedLayers(after: counts) }
+    _ = try (0..<times).reduce([:]) { counts, _ in
+      try layers.removeUnreferencedLayers(after: counts)
+    }
   }
 
   @Test func `a layer is reused by the same replica only after its pod has terminated`() throws {

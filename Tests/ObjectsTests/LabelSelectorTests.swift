@@ -103,7 +103,8 @@ import Testing
     let pieces = ["a", "b", "=", "==", "!=", "!", "in", "notin", "(", ")", ",", " ", "<", "1", "/"]
     var read = 0
     for _ in 0..<20_000 {
-      let text = (0..<random.randomBelow(9)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      let text = (0..<random.randomBelow(9)).map { _ in pieces[random.randomBelow(pieces.count)] }
+        .joined()
       let selector: LabelSelector
       do { selector = try LabelSelector(parsing: text) } catch { continue }
       read += 1

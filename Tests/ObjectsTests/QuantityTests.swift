@@ -96,7 +96,8 @@ import Testing
     let alphabet = Array("0123456789.+-eEinumkKMGTP ")
     var read = 0
     for _ in 0..<20_000 {
-      let text = String((0..<random.randomBelow(12)).map { _ in alphabet[random.randomBelow(alphabet.count)] })
+      let text = String(
+        (0..<random.randomBelow(12)).map { _ in alphabet[random.randomBelow(alphabet.count)] })
       guard let quantity = Quantity(text) else { continue }
       read += 1
       #expect(Quantity(quantity.description) == quantity, "\(text)")

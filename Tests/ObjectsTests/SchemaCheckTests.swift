@@ -14,9 +14,12 @@ import Testing
     for _ in 0..<2 {
       #expect(SchemaValidator.firstDecodingProblem(in: shared, type: variable) == nil)
       #expect(SchemaValidator.firstDecodingProblem(in: shared, type: port)?.path == "port")
-      #expect(SchemaValidator.problems(in: shared, type: variable, requiresFields: false).count == 1)
-      #expect(EmptyFieldRemover.removingEmptyFields(from: shared, type: "core.v1.ServicePort") == shared)
-      #expect(EmptyFieldRemover.removingEmptyFields(from: shared, type: "core.v1.EnvVar")["value"] == nil)
+      #expect(
+        SchemaValidator.problems(in: shared, type: variable, requiresFields: false).count == 1)
+      #expect(
+        EmptyFieldRemover.removingEmptyFields(from: shared, type: "core.v1.ServicePort") == shared)
+      #expect(
+        EmptyFieldRemover.removingEmptyFields(from: shared, type: "core.v1.EnvVar")["value"] == nil)
     }
   }
 
@@ -203,7 +206,8 @@ import Testing
     #expect(SchemaValidator.firstDecodingProblem(in: object, type: type) == nil)
     object["spec"] = ["restartPolicy": "Bad", "containers": [["name": 1]]]
     #expect(
-      SchemaValidator.firstDecodingProblem(in: object, type: type)?.path == "spec.containers[0].name")
+      SchemaValidator.firstDecodingProblem(in: object, type: type)?.path
+        == "spec.containers[0].name")
   }
 
   // MARK: - Random values

@@ -22,7 +22,8 @@ struct SchemaValueGenerator {
   private mutating func value(_ type: FieldType, _ field: FieldSchema, depth: Int) -> JSONValue {
     switch type {
     case .string:
-      .string(field.allowed.isEmpty ? word() : field.allowed[random.randomBelow(field.allowed.count)])
+      .string(
+        field.allowed.isEmpty ? word() : field.allowed[random.randomBelow(field.allowed.count)])
     case .bytes: .string(Base64.encode(Bytes(word())))
     case .int32: .number(JSONNumber(Int64(random.randomBelow(1_000))))
     case .int64: .number(JSONNumber(Int64(truncatingIfNeeded: random.next())))
@@ -31,7 +32,8 @@ struct SchemaValueGenerator {
     case .any: arbitraryValue(depth: 2)
     case .list(let element):
       .array(
-        depth < 0 ? [] : (0..<random.randomBelow(3)).map { _ in value(element, field, depth: depth) })
+        depth < 0
+          ? [] : (0..<random.randomBelow(3)).map { _ in value(element, field, depth: depth) })
     case .map(let element):
       .object(
         JSONObject(
@@ -79,7 +81,8 @@ struct SchemaValueGenerator {
   }
 
   private mutating func word() -> String {
-    ["", "a", "web", "Always", "10.0.0.1", "ümläut", "x\u{0}y", "\u{212A}ind"][random.randomBelow(8)]
+    ["", "a", "web", "Always", "10.0.0.1", "ümläut", "x\u{0}y", "\u{212A}ind"][
+      random.randomBelow(8)]
   }
 
   /// Returns the object with some values replaced, and some members renamed or removed.

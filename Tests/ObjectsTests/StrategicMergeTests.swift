@@ -183,7 +183,8 @@ import Testing
       ThreeWayMerge.makePatch(original: manifest, modified: manifest, current: current, type: pod)
         .isEmpty)
     #expect(
-      ThreeWayMerge.makePatch(original: nil, modified: manifest, current: current, type: pod).isEmpty)
+      ThreeWayMerge.makePatch(original: nil, modified: manifest, current: current, type: pod)
+        .isEmpty)
   }
 
   /// The same port for TCP and UDP, which the merge key alone does not distinguish.

@@ -71,7 +71,9 @@ import Testing
     limits.samplesMax = 10_000
     for round in 0..<10_000 {
       var text = originals[round % originals.count]
-      for _ in 0...round % 2 { text[random.randomBelow(text.count)] = words[random.randomBelow(words.count)] }
+      for _ in 0...round % 2 {
+        text[random.randomBelow(text.count)] = words[random.randomBelow(words.count)]
+      }
       let query = try? Query(text.joined(separator: " "))
       if (try? query?.evaluate(at: 70_000, over: source, limits: limits)) != nil { evaluated += 1 }
     }

@@ -22,7 +22,8 @@ import Testing
     let nodes = (1...6 as ClosedRange<UInt64>).map { NodeID($0) }
     let voters = nodes.filter { _ in random.randomBool(Probability(2, in: 3)) }
     let outgoing = nodes.filter { _ in random.randomBool(Probability(1, in: 3)) }
-    let match = Dictionary(uniqueKeysWithValues: nodes.map { ($0, random.randomBelow(7 as UInt64)) })
+    let match = Dictionary(
+      uniqueKeysWithValues: nodes.map { ($0, random.randomBelow(7 as UInt64)) })
     let configuration = ClusterConfiguration(voters: voters, outgoing: outgoing)
     func best(_ half: [NodeID]) -> UInt64 {
       Self.majorities(of: half).map { $0.map { match[$0] ?? 0 }.min() ?? 0 }.max() ?? 0

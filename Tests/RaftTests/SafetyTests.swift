@@ -63,7 +63,8 @@ struct RaftFaultRun {
     for step in 0..<steps where violations.isEmpty {
       if step % partitionSteps == 0 {
         let isPartitioned = shouldInjectFault()
-        partition = Set(cluster.ids.filter { _ in isPartitioned && random.randomBool(Probability(1, in: 3)) })
+        partition = Set(
+          cluster.ids.filter { _ in isPartitioned && random.randomBool(Probability(1, in: 3)) })
       }
       performRandomAction(partition: partition)
     }
@@ -78,7 +79,9 @@ struct RaftFaultRun {
     case 18..<62: deliver(partition: partition)
     case 62..<80:
       act(id) { $0.completeStore(id) }
-      if injectedBug == .hardStateForgotten, random.randomBool(Probability(1, in: 4)) { restart(id) }
+      if injectedBug == .hardStateForgotten, random.randomBool(Probability(1, in: 4)) {
+        restart(id)
+      }
     case 80..<88: propose(preferLeader(id))
     case 88..<92: startRead(preferLeader(id))
     case 92..<94: if shouldInjectFault() { restart(id) }
@@ -111,7 +114,8 @@ struct RaftFaultRun {
   private mutating func deliver(partition: Set<NodeID>) {
     guard !cluster.network.isEmpty else { return }
     // Usually deliver the oldest message, so that the cluster makes progress.
-    let position = random.randomBool(Probability(3, in: 4)) ? 0 : random.randomBelow(cluster.network.count)
+    let position =
+      random.randomBool(Probability(3, in: 4)) ? 0 : random.randomBelow(cluster.network.count)
     let message = forge(cluster.network[position])
     cluster.network[position] = message
     let isPartitioned = partition.contains(message.from) != partition.contains(message.to)
@@ -275,7 +279,9 @@ struct RaftFaultRun {
     guard cluster[id].isUp, cluster[id].node.role == .leader else { return }
     let picked = cluster.ids.filter { _ in random.randomBool(Probability(3, in: 4)) }
     guard picked.count >= 2 else { return }
-    let learners = cluster.ids.filter { !picked.contains($0) && random.randomBool(Probability(1, in: 2)) }
+    let learners = cluster.ids.filter {
+      !picked.contains($0) && random.randomBool(Probability(1, in: 2))
+    }
     let target = ClusterConfiguration(voters: picked, learners: learners)
     var isCreated = false
     act(id) { cluster in

@@ -30,7 +30,9 @@ import Testing
     // A default is added only once. If the administrator removes it, it is not added again.
     let later = CertificateRolesMerge(defaults: merge.defaults, previousDefaults: merge.defaults)
     #expect(
-      later.mergedRoles(replacing: [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
+      later.mergedRoles(replacing: [
+        role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/"),
+      ])
         == [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
   }
 }

@@ -25,7 +25,8 @@ final class ScriptedReconciler: Reconciler, @unchecked Sendable {
     [.everything]
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  {
     reconcileCount += 1
     return plan(view)
   }
@@ -97,7 +98,8 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     stage.setDesiredCount(1)
     var isFinished = false
     let reconciler = ScriptedReconciler { _ in
-      isFinished ? .nothing : ReconcilePlan([put("a", guards: [.absent(.actualNode("n1"))]), put("b")])
+      isFinished
+        ? .nothing : ReconcilePlan([put("a", guards: [.absent(.actualNode("n1"))]), put("b")])
     }
     let process = stage.start([reconciler])
     stage.advance(.seconds(10))

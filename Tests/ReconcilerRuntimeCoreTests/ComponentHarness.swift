@@ -29,7 +29,8 @@ struct PodCountReconciler: Reconciler {
     }
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  {
     guard case .key(.actualNode(let node)) = key else { return .nothing }
     let desired = Int(view[.actualNode(node)]?.json["want"]?.int64 ?? 0)
     let pods = view.entries(ofNode: node).filter {

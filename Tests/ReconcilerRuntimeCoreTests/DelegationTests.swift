@@ -47,7 +47,9 @@ import Testing
     let script = ScriptedReconciler { view in
       guard view[Self.extraKey] == nil, view[Self.blocker] == nil else { return .nothing }
       let node = JSONObject([.init(name: "metadata", value: ["name": "made"])])
-      let intents: [WriteIntent] = [.create(.node, node), .put(Self.extraKey, JSONObject(), from: nil)]
+      let intents: [WriteIntent] = [
+        .create(.node, node), .put(Self.extraKey, JSONObject(), from: nil),
+      ]
       return ReconcilePlan([Step(intents, guards: [.absent(Self.blocker)])])
     }
     let process = stage.start([script]) { $0.hasAdmissionRules = true }
@@ -95,7 +97,9 @@ import Testing
   }
 
   @Test(arguments: [DelegatedStep.AdmissionOutcome.outdated, .rejected(.failed("no"))])
-  func `a step that is not admitted is planned again`(outcome: DelegatedStep.AdmissionOutcome) throws {
+  func `a step that is not admitted is planned again`(outcome: DelegatedStep.AdmissionOutcome)
+    throws
+  {
     try addWebhook()
     let process = start()
     try respond(process, outcome)

@@ -131,7 +131,8 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
         default: bytes.insert(bytes[random.randomBelow(bytes.count)], at: position)
         }
       }
-      let key: Bytes = random.randomBelow(2) == 0 ? "/registry/pods/default/web" : "/nodes/n1/actual/node"
+      let key: Bytes =
+        random.randomBelow(2) == 0 ? "/registry/pods/default/web" : "/nodes/n1/actual/node"
       let value = KeyValue(key: key, modRevision: 3, value: Bytes(bytes))
       let object = Result { () throws(UndecodableObjectError) in try StoredObject(decoding: value) }
       let listed = Result { () throws(UndecodableObjectError) in

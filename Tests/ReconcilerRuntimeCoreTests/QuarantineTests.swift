@@ -26,7 +26,8 @@ private struct CrashingReconciler: Reconciler {
     return PodCountReconciler().affectedKeys(old: old, new: new, in: view)
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  {
     if case .key(let key) = key { read(view[key]) }
     return PodCountReconciler().reconcile(key, in: view, context: &context)
   }

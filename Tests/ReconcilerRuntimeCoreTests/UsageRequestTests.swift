@@ -17,13 +17,16 @@ private struct UsageRequester: Reconciler {
     [.everything]
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  {
     guard context.usage != nil else {
       return .requestingUsage(UsageRequest(namespace: "a", selector: .everything))
     }
     let count = (context.savedState as? Int ?? 0) + 1
     context.savedState = count
-    return ReconcilePlan([Step([.put(.desiredPod(node: "n1", uid: "\(count)"), JSONObject(), from: nil)])])
+    return ReconcilePlan([
+      Step([.put(.desiredPod(node: "n1", uid: "\(count)"), JSONObject(), from: nil)])
+    ])
   }
 }
 

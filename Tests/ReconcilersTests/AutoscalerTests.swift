@@ -68,7 +68,8 @@ struct AutoscaledWorld {
     loads.map { load in
       let pods = world.store.objects(.pod)
       world.advanceTime(seconds: 15)
-      let share = ResourceUsage(cpuNanocores: load * 1_000_000 / max(1, replicas), memoryBytes: 1 << 20)
+      let share = ResourceUsage(
+        cpuNanocores: load * 1_000_000 / max(1, replicas), memoryBytes: 1 << 20)
       let window = UsageWindow(end: world.now, length: .seconds(10))
       world.usage = .measured(
         pods.map { PodUsage(uid: $0.meta.uid, window: window, containers: ["main": share]) })

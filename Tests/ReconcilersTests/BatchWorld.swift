@@ -11,7 +11,9 @@ struct BatchWorld {
   var world: World
   let key: ObjectKey
 
-  static let reconcilers: [any Reconciler] = [JobReconciler(), CronJobReconciler(), JobTTLReconciler()]
+  static let reconcilers: [any Reconciler] = [
+    JobReconciler(), CronJobReconciler(), JobTTLReconciler(),
+  ]
 
   /// A test action. One that affects a single pod uses the first active pod by name.
   enum Move {

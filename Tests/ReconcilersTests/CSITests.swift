@@ -111,7 +111,9 @@ extension StorageScene {
     var (scene, random) = (Scene(accessMode: "ReadWriteOnce", seed: seed), PRNG(seed: seed))
     scene.addVolume("alias")
     for _ in 0..<40 {
-      let (node, claim) = (["n1", "n2"][random.randomBelow(2)], ["data", "alias"][random.randomBelow(2)])
+      let (node, claim) = (
+        ["n1", "n2"][random.randomBelow(2)], ["data", "alias"][random.randomBelow(2)]
+      )
       let name = "\(claim)-\(node)"
       switch random.randomBelow(4) {
       case 0: scene.attach()

@@ -63,7 +63,8 @@ import Testing
   }
 
   @Test func `requests are parsed as OpenSSL wrote them`() throws {
-    let user = try #require(CertificateRequestNames(pem: Bytes(Samples.user.replacing("\n", with: "\r\n"))))
+    let user = try #require(
+      CertificateRequestNames(pem: Bytes(Samples.user.replacing("\n", with: "\r\n"))))
     #expect(user.commonName == "ada" && user.organizations == ["dev", "ops"])
     #expect(user.subject.map(\.text) == ["dev", "ops", "x", "first", "ada"])
     let serving = try #require(CertificateRequestNames(pem: Bytes(Samples.serving)))
@@ -81,7 +82,9 @@ import Testing
     var random = PRNG(seed: 1)
     let read = (0..<2000).count { _ in
       var changed = der
-      for _ in 0...random.randomBelow(3) { changed[random.randomBelow(der.count)] = UInt8(random.randomBelow(256)) }
+      for _ in 0...random.randomBelow(3) {
+        changed[random.randomBelow(der.count)] = UInt8(random.randomBelow(256))
+      }
       return isRead(changed)
     }
     #expect(read > 200 && read < 1800)

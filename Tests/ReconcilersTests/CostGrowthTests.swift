@@ -10,7 +10,8 @@ import Testing
 /// one change is counted, not timed, so a scan of a collection fails on any machine.
 @Suite struct `The cost of a change does not grow with the namespace` {
   private struct Cluster {
-    var scenario = NodeScenario(ReconcilerTable.controllerManagerReconcilers() + ReconcilerTable.schedulerReconcilers())
+    var scenario = NodeScenario(
+      ReconcilerTable.controllerManagerReconcilers() + ReconcilerTable.schedulerReconcilers())
 
     /// The number of nodes grows with the applications, as in a real cluster.
     init(applications: Int) throws {

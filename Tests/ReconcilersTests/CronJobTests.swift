@@ -14,7 +14,8 @@ import Testing
   func jobs(_ scene: BatchWorld) -> String {
     let active = scene.status?["active"]?.array?.map { $0["uid"]?.string } ?? []
     return scene.world.store.objects(.job).map { job in
-      let time = job.meta.annotations[CronJobHistory.scheduledTimeAnnotation]?.dropFirst(11).prefix(5)
+      let time = job.meta.annotations[CronJobHistory.scheduledTimeAnnotation]?.dropFirst(11).prefix(
+        5)
       return String(time ?? "manual") + (active.contains(job.meta.uid) ? "*" : "")
     }.joined(separator: " ")
   }

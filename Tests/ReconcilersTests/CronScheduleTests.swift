@@ -44,7 +44,8 @@ import Testing
       }
       guard let schedule = try? CronSchedule(String(text)) else { continue }
       accepted += 1
-      _ = schedule.latestStart(after: WallTime(milliseconds: .min), by: WallTime(milliseconds: .max))
+      _ = schedule.latestStart(
+        after: WallTime(milliseconds: .min), by: WallTime(milliseconds: .max))
       let time = WallTime(milliseconds: Int64(random.randomBelow(1 << 42)))
       guard let next = schedule.nextStart(after: time) else { continue }
       #expect(next > time && schedule.latestStart(after: time, by: next) == next, "\(String(text))")

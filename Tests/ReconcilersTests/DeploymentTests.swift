@@ -197,9 +197,11 @@ import Testing
     let left: JSONValue = ["a": 1, "b": ["y": [1], "x": 2], "n": nil, "l": []]
     let right: JSONValue = ["b": ["x": 2, "y": [1]], "a": 1]
     #expect(
-      TemplateHash.hashString(of: left, collisions: 0) == TemplateHash.hashString(of: right, collisions: 0))
+      TemplateHash.hashString(of: left, collisions: 0)
+        == TemplateHash.hashString(of: right, collisions: 0))
     #expect(
-      TemplateHash.hashString(of: left, collisions: 1) != TemplateHash.hashString(of: left, collisions: 0))
+      TemplateHash.hashString(of: left, collisions: 1)
+        != TemplateHash.hashString(of: left, collisions: 0))
     #expect(areAlike(left, right))
     let labelled = template("v1").setting(["metadata", "labels", "pod-template-hash"], "x")
     #expect(areAlike(template("v1"), labelled))

@@ -13,7 +13,8 @@ import Testing
     let all = Array(Int64(0)..<20)
     var random = PRNG(seed: 1)
     for _ in 0..<1000 {
-      let text = (0..<random.randomBelow(6)).map { _ in pieces[random.randomBelow(pieces.count)] }.joined()
+      let text = (0..<random.randomBelow(6)).map { _ in pieces[random.randomBelow(pieces.count)] }
+        .joined()
       let read = JobIndexes(stored: text, completions: 20)
       let added = (0..<random.randomBelow(20)).map { _ in all[random.randomBelow(all.count)] }
       let (indexes, plain) = (read.adding(added), Set(all.filter(read.contains) + added))

@@ -192,7 +192,8 @@ import Testing
   @Test func `a Job adopts a matching pod, and releases one that no longer matches`() {
     var scene = BatchWorld(.job, "")
     scene.play([.mark("ownerReferences", nil)])
-    #expect(scene.pods.map { $0.meta.controller != nil && JobTrackingFinalizer.isTracked($0) } == [true])
+    #expect(
+      scene.pods.map { $0.meta.controller != nil && JobTrackingFinalizer.isTracked($0) } == [true])
     scene.play([.mark("labels", nil)])
     #expect(scene.pods.filter { $0.meta.controller == nil }.map(\.meta.finalizers) == [[]])
     #expect(summary(scene) == "active=1")

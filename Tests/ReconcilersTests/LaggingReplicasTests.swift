@@ -91,7 +91,8 @@ import Testing
         store.put(
           .object(pod),
           podObject(
-            pod.name, node: random.randomBelow(4) == 0 ? nil : node, meta: ["uid": .string("u\(uids)")]))
+            pod.name, node: random.randomBelow(4) == 0 ? nil : node,
+            meta: ["uid": .string("u\(uids)")]))
       case 2:
         // Binds a pod that was created without a node.
         guard let object = store.view[pod], object.pod?.node == "" else { return }

@@ -100,11 +100,13 @@ import Testing
     case 4: .number(Int64(random.randomBelow(5)) - 2)
     case 5: "9223372036854775807"
     case 6:
-      ["2026-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z"][random.randomBelow(3)]
+      ["2026-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z"][
+        random.randomBelow(3)]
     case 7: .string(uids[random.randomBelow(uids.count)])
     case 8: []
     case 9: [:]
-    case 10: [["uid": .string(uids[random.randomBelow(uids.count)]), "controller": true, "name": "x/y"]]
+    case 10:
+      [["uid": .string(uids[random.randomBelow(uids.count)]), "controller": true, "name": "x/y"]]
     default: .bool(random.randomBelow(2) == 0)
     }
   }

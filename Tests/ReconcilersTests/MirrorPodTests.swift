@@ -6,7 +6,9 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `Mirror pods` {
-  private var scenario = NodeScenario([PodDispatcher(), PodStatusReconciler(), MirrorPodReconciler()])
+  private var scenario = NodeScenario([
+    PodDispatcher(), PodStatusReconciler(), MirrorPodReconciler(),
+  ])
 
   init() {
     scenario.startAgent("n1")

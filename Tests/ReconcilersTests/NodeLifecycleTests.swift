@@ -9,7 +9,8 @@ import Testing
 @Suite struct `Node lifecycle` {
   /// Creates a cluster of responsive nodes.
   private func scenario(_ nodes: [String], seed: UInt64 = 1) -> NodeScenario {
-    var scenario = NodeScenario([NodeLifecycleReconciler(), PodStatusReconciler(), PodDispatcher()], seed: seed)
+    var scenario = NodeScenario(
+      [NodeLifecycleReconciler(), PodStatusReconciler(), PodDispatcher()], seed: seed)
     for node in nodes { scenario.startAgent(node) }
     scenario.runUntilIdle()
     return scenario
@@ -323,7 +324,8 @@ import Testing
     scenario.remove(.heartbeat("n1"))
     scenario.runUntilIdle()
     scenario.advance(.seconds(60))
-    let plan = scenario.plan(NodeLifecycleReconciler(), .object(NodeLifecycleReconciler.nodeKey(of: "n1")))
+    let plan = scenario.plan(
+      NodeLifecycleReconciler(), .object(NodeLifecycleReconciler.nodeKey(of: "n1")))
     #expect(plan.steps.count == 1)
     scenario.put(.heartbeat("n1"), [:])
     #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(plan.steps[0]) }

@@ -33,7 +33,9 @@ import Testing
     var usage: [PodUsage] = []
     let pods = members.enumerated().map { number, member in
       if let millicores = member.millicores {
-        var containers = ["main": ResourceUsage(cpu: Quantity(milli: millicores), memory: Quantity(200))]
+        var containers = [
+          "main": ResourceUsage(cpu: Quantity(milli: millicores), memory: Quantity(200))
+        ]
         containers["side"] = side
         let window = UsageWindow(end: Self.ago(0), length: .seconds(10))
         usage.append(PodUsage(uid: "\(number)", window: window, containers: containers))

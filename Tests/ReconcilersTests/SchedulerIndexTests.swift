@@ -17,7 +17,9 @@ import Testing
       (scenario, random) = (NodeScenario([Scheduler()], seed: seed), PRNG(seed: seed))
     }
 
-    mutating func pick(_ values: JSONValue...) -> JSONValue { values[random.randomBelow(values.count)] }
+    mutating func pick(_ values: JSONValue...) -> JSONValue {
+      values[random.randomBelow(values.count)]
+    }
 
     mutating func changeNode(of count: Int) {
       let name = "n\(random.randomBelow(count))"

@@ -61,7 +61,8 @@ import Testing
     let resources = ResourceScores(
       strategy: .ratio([.init(utilization: 0, score: 0), .init(utilization: 10_000, score: 10_000)]
       ),
-      resources: [("intel.com/foo", 5), ("memory", 1), ("cpu", 3)].map(ResourceScores.WeightedResource.init)
+      resources: [("intel.com/foo", 5), ("memory", 1), ("cpu", 3)].map(
+        ResourceScores.WeightedResource.init)
     )
     // (5 * 75 + 50 + 3 * 37.5) / 9 and (5 * 50 + 75 + 3 * 100) / 9, which the page rounds to tens.
     #expect(try scores(.nodeResourcesFit, objects, by: .binPacking(by: resources)) == [5972, 6944])
@@ -178,7 +179,9 @@ import Testing
   func `MostAllocated needs no more nodes than first-fit-decreasing`(seed: UInt64) {
     var (scenario, random) = (NodeScenario([Scheduler()], seed: seed), PRNG(seed: seed))
     let sizes = [1, 1, 2, 2, 4, 5, 10, 16]
-    let pods = (0..<100).map { _ in (cpu: sizes[random.randomBelow(8)], memory: sizes[random.randomBelow(8)]) }
+    let pods = (0..<100).map { _ in
+      (cpu: sizes[random.randomBelow(8)], memory: sizes[random.randomBelow(8)])
+    }
     for number in 0..<10 { scenario.put(nodeObject("n\(number)", cpu: "8", memory: "20Gi")) }
     for (number, pod) in pods.enumerated() {
       let requests: JSONValue = [

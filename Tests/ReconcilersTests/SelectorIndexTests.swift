@@ -8,7 +8,8 @@ import Testing
   private func labels(_ random: inout PRNG, namesMax: Int) -> JSONValue {
     var labels = JSONObject()
     for _ in 0..<random.randomBelow(namesMax + 1) {
-      labels[["a", "b", "c"][random.randomBelow(3)]] = .string(["", "1", "2", "3"][random.randomBelow(4)])
+      labels[["a", "b", "c"][random.randomBelow(3)]] = .string(
+        ["", "1", "2", "3"][random.randomBelow(4)])
     }
     return .object(labels)
   }

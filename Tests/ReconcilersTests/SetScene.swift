@@ -79,9 +79,10 @@ struct SetScene {
       "type": "Ready", "status": ["+", "!", "~"].contains(state) ? "True" : "False",
       "lastTransitionTime": state == "?" ? start : Self.time(secondsAgo: state == "!" ? 0 : 60),
     ]
-    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(slot)])).makePod(
-      named: name, of: set, labels: labels
-    ).json
+    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(slot)]))
+      .makePod(
+        named: name, of: set, labels: labels
+      ).json
     pod["status"] = [
       "phase": state == "x" ? "Failed" : "Running", "startTime": start, "conditions": [ready],
     ]

@@ -8,7 +8,8 @@ import ReconcilerKit
 /// A simulated cluster with two nodes, the scheduler and the storage reconcilers.
 struct StorageScene {
   static let reconcilers: [any Reconciler] = [
-    Scheduler(), LocalStorageClassReconciler(), VolumeBinder(), LocalProvisioner(), EphemeralClaimReconciler(),
+    Scheduler(), LocalStorageClassReconciler(), VolumeBinder(), LocalProvisioner(),
+    EphemeralClaimReconciler(),
     StorageProtection(), AttachDetachReconciler(), NodeStorageReconciler(),
   ]
 

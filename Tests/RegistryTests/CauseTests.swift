@@ -48,7 +48,9 @@ import Testing
   func `the time zone of a CronJob must exist`(zone: String, messages: [String]) {
     #expect(
       causes(.cronJob, Self.cronJob.with("spec.timeZone", .string(zone)))
-        == messages.map { "spec.timeZone: Invalid value: \(GoStringFormatting.quoted(zone)): \($0)" })
+        == messages.map {
+          "spec.timeZone: Invalid value: \(GoStringFormatting.quoted(zone)): \($0)"
+        })
   }
 
   @Test func `an unknown time zone that is already stored remains valid`() throws {

@@ -38,7 +38,9 @@ import Testing
     default:
       // Most mutations keep the type, or only the type check would be tested.
       let alike = values.filter { isAlike($0, value) }
-      if !alike.isEmpty, random.randomBool(Probability(4, in: 5)) { return alike[random.randomBelow(alike.count)] }
+      if !alike.isEmpty, random.randomBool(Probability(4, in: 5)) {
+        return alike[random.randomBelow(alike.count)]
+      }
       return values[random.randomBelow(values.count)]
     }
   }

@@ -17,7 +17,8 @@ private struct AppliedCluster {
   var history = ClusterHistory()
 
   mutating func apply(
-    _ text: String, _ applying: ManifestApplyPlanner = ManifestApplyPlanner(registry: ObjectRegistry(writer: "t"))
+    _ text: String,
+    _ applying: ManifestApplyPlanner = ManifestApplyPlanner(registry: ObjectRegistry(writer: "t"))
   ) throws -> [ManifestApplyPlanner.Outcome] {
     try ManifestApplyPlanner.sortedInApplyOrder(try read(text)).map { manifest in
       let change = try applying.computeWrite(

@@ -205,7 +205,8 @@ private func deployment(
   @Test func `the registry's rejections are reported with their lines`() throws {
     let cluster = try Cluster()
     let reader = read(deployment(replicas: "  replicas: -1\n", labels: "{app: other}"))
-    let problems = applying.predictProblems(of: reader.manifests, in: cluster.view, context: context())
+    let problems = applying.predictProblems(
+      of: reader.manifests, in: cluster.view, context: context())
     #expect(problems.map(\.position.line).sorted() == [6, 11])
     let texts = problems.map(\.description)
     #expect(
@@ -288,7 +289,8 @@ private func deployment(
       metadata: {name: a, namespace: nowhere}
       spec: {containers: [{name: a, image: a}]}
       """)
-    let problems = applying.predictProblems(of: reader.manifests, in: cluster.view, context: context())
+    let problems = applying.predictProblems(
+      of: reader.manifests, in: cluster.view, context: context())
     #expect(problems.map(\.description) == ["web.yaml:10:1: namespaces \"nowhere\" not found"])
   }
 
@@ -303,7 +305,9 @@ private func deployment(
         ObjectKey(.pod, namespace: "x", name: "b"), ObjectKey(.namespace, name: "x"),
       ])
     #expect(
-      ManifestApplyPlanner.missingNamespaces(for: reader.manifests, in: ClusterView()) == ["default"])
+      ManifestApplyPlanner.missingNamespaces(for: reader.manifests, in: ClusterView()) == [
+        "default"
+      ])
     #expect(
       ManifestApplyPlanner.missingNamespaces(for: reader.manifests, in: try Cluster().view) == [])
   }

@@ -9,7 +9,9 @@ import Testing
 /// The registry copies the previous pod of a plan only to save work. The oracle is the same
 /// registry without a previous pod.
 @Suite struct `The replicas of one plan` {
-  private func pod(_ name: String, image: String = "web:1", isControlled: Bool = true) -> WriteIntent {
+  private func pod(_ name: String, image: String = "web:1", isControlled: Bool = true)
+    -> WriteIntent
+  {
     let owner: JSONValue = [
       "apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "set",
       "controller": .bool(isControlled),

@@ -27,7 +27,9 @@ extension ClusterHistory {
   /// Recomputes a quota's usage, as the quota reconciler does.
   fileprivate mutating func count(_ quota: StoredObject) throws {
     let latest = try #require(current(quota))
-    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(latest, in: view) else { return }
+    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(latest, in: view) else {
+      return
+    }
     try commit(.updateStatus(from: latest, to: counted))
   }
 

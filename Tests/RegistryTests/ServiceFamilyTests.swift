@@ -162,7 +162,9 @@ import Testing
     ]
     var accepted = 0
     for _ in 0..<150 {
-      let (name, change) = (["a", "b"][random.randomBelow(2)], changes[random.randomBelow(changes.count)])
+      let (name, change) = (
+        ["a", "b"][random.randomBelow(2)], changes[random.randomBelow(changes.count)]
+      )
       let manifest = service(change, name: name).members
       var intents: [WriteIntent] = [.create(.service, manifest)]
       if let old = cluster.view[ObjectKey(.service, namespace: "default", name: name)] {

@@ -40,7 +40,9 @@ import Testing
   }
 
   @Test func `invalid numbers get strconv's error messages`() {
-    #expect(GoStringFormatting.parseIntErrorMessage("zz") == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
+    #expect(
+      GoStringFormatting.parseIntErrorMessage("zz")
+        == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
     #expect(
       GoStringFormatting.parseIntErrorMessage("99999999999999999999")
         == #"strconv.ParseInt: parsing "99999999999999999999": value out of range"#)
@@ -239,9 +241,12 @@ private final class RecordedConsole: Sendable {
 
   @Test func `flags before the subcommand are moved after it`() {
     #expect(
-      StoreCommand.movingFlagsAfterSubcommand(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
+      StoreCommand.movingFlagsAfterSubcommand([
+        "--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a",
+      ])
         == ["lease", "list", "--endpoints", "x:1", "--hex", "-w=json", "a"])
-    #expect(StoreCommand.movingFlagsAfterSubcommand(["get", "-w", "json"]) == ["get", "-w", "json"])
+    #expect(
+      StoreCommand.movingFlagsAfterSubcommand(["get", "-w", "json"]) == ["get", "-w", "json"])
     #expect(
       StoreCommand.movingFlagsAfterSubcommand(["-w", "table", "endpoint", "--cluster", "status"])
         == ["endpoint", "status", "-w", "table", "--cluster"])
@@ -352,8 +357,12 @@ private final class RecordedConsole: Sendable {
 
   @Test func `the state directory is KEELSON_DIR, or else root's or the user's default`() {
     let home = ["HOME": "/home/u"]
-    #expect(ClientConfigurationFile.path(environment: home, isRoot: false) == "/home/u/.keelson/client.json")
-    #expect(ClientConfigurationFile.path(environment: home, isRoot: true) == "/var/lib/keelson/client.json")
+    #expect(
+      ClientConfigurationFile.path(environment: home, isRoot: false)
+        == "/home/u/.keelson/client.json")
+    #expect(
+      ClientConfigurationFile.path(environment: home, isRoot: true)
+        == "/var/lib/keelson/client.json")
     let named = ["HOME": "/home/u", "KEELSON_DIR": "/x"]
     #expect(ClientConfigurationFile.path(environment: named, isRoot: true) == "/x/client.json")
   }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import StoreServerCore
 
-/// Drives an `AutoCompaction` with ticks, without a member.
+/// Drives an `AutoCompactor` with ticks, without a member.
 private struct CompactionDriver {
   var compaction: AutoCompactor
   var now: Duration = .zero
@@ -160,7 +160,8 @@ private struct CompactionDriver {
         for _ in 0..<written { times.append(now) }
         let situation = AutoCompactor.Status(
           revision: revision, compactRevision: compacted, mayCompact: random.randomBelow(4) > 0)
-        guard let due = compaction.revisionToCompact(at: CompactionDriver.start + now, situation) else {
+        guard let due = compaction.revisionToCompact(at: CompactionDriver.start + now, situation)
+        else {
           continue
         }
         #expect(now - times[Int(due)] >= retention)

@@ -58,7 +58,8 @@ import WAL
 
   private static func watermark(_ start: UInt64) -> DiskWatermark {
     DiskWatermark(
-      incarnation: start, position: DurableRaftPosition(term: Term(start + 1), index: LogIndex(start + 2)))
+      incarnation: start,
+      position: DurableRaftPosition(term: Term(start + 1), index: LogIndex(start + 2)))
   }
 
   @Test func `peer frames match their golden files`() throws {

@@ -11,7 +11,9 @@ import Testing
 
   init() throws { cluster = try TestCluster() }
 
-  private func stalls() throws -> [StallReason?] { try cluster.ids.map { try cluster.stats($0).stall } }
+  private func stalls() throws -> [StallReason?] {
+    try cluster.ids.map { try cluster.stats($0).stall }
+  }
 
   /// Lets each disk complete one request per period, while a client keeps writing.
   private func writeOnSlowDisks(period: Duration, count: Int, at id: NodeID) {

@@ -104,15 +104,20 @@ import Testing
     let good = Self.hello.encoded.array
     for _ in 0..<2_000 {
       var bytes = good
-      for _ in 0..<random.randomBelow(3) { bytes[random.randomBelow(12)] ^= UInt8(1 + random.randomBelow(255)) }
+      for _ in 0..<random.randomBelow(3) {
+        bytes[random.randomBelow(12)] ^= UInt8(1 + random.randomBelow(255))
+      }
       bytes.removeLast(random.randomBelow(3))
-      do { #expect(try PeerHandshake(decoding: Bytes(bytes)).cluster == 0x1122 || bytes != good) } catch
-      {
+      do {
+        #expect(try PeerHandshake(decoding: Bytes(bytes)).cluster == 0x1122 || bytes != good)
+      } catch {
         #expect(bytes != good)
       }
     }
     var other = good
     other[8] = 2
-    #expect(throws: PeerFramingError.unknownVersion(2)) { try PeerHandshake(decoding: Bytes(other)) }
+    #expect(throws: PeerFramingError.unknownVersion(2)) {
+      try PeerHandshake(decoding: Bytes(other))
+    }
   }
 }

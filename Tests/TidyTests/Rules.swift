@@ -34,7 +34,7 @@ enum Rules {
     return imported(file).compactMap { line, module in
       if systemModules.contains(module) {
         // Pure code shares state between threads only through these caches.
-        let caches = ["Guarded", "Memo"].map { "Sources/Base/Base/Memory/\($0).swift" }
+        let caches = ["Guarded", "LazyValue"].map { "Sources/Base/Base/Memory/\($0).swift" }
         if caches.contains(file.path), module == "Synchronization" { return nil }
         if row.isPure { return Violation(path: file.path, line: line, rule: "pure: \(module)") }
         if module == "Glibc" && name != "Linux" && name != "EventLoop" {

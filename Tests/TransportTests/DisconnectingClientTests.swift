@@ -23,7 +23,8 @@ import Transport
       if round % 3 == 0 {
         let raw = try RawClient(to: server.address, loop: loop)
         let request = "GET /x HTTP/1.1\r\nHost: a\r\n\r\n"
-        raw.connection?.write(Bytes(String(repeating: request, count: 1 + generator.randomBelow(5))))
+        raw.connection?.write(
+          Bytes(String(repeating: request, count: 1 + generator.randomBelow(5))))
         rawClients.append(raw)
       } else {
         let client = GRPCClient(
@@ -39,12 +40,15 @@ import Transport
           call.send("message")
           if generator.randomBool(Probability(1, in: 2)) { call.halfClose() }
           let delay = Duration.milliseconds(generator.randomBelow(30))
-          if generator.randomBool(Probability(1, in: 4)) { loop.schedule(after: delay) { call.cancel() } }
+          if generator.randomBool(Probability(1, in: 4)) {
+            loop.schedule(after: delay) { call.cancel() }
+          }
         }
       }
       for _ in 0..<generator.randomBelow(3) {
         if let raw = rawClients.randomElement(using: &generator) { raw.connection?.abort() }
-        if let client = clients.randomElement(using: &generator), generator.randomBool(Probability(1, in: 3))
+        if let client = clients.randomElement(using: &generator),
+          generator.randomBool(Probability(1, in: 3))
         {
           client.close()
         }
@@ -84,7 +88,9 @@ private final class RandomResponseServer: HTTPServerDelegate {
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission {
-    if generator.randomBool(Probability(1, in: 10)) { return .reject(GRPCStatus(.unavailable, "not now")) }
+    if generator.randomBool(Probability(1, in: 10)) {
+      return .reject(GRPCStatus(.unavailable, "not now"))
+    }
     opened += 1
     if !open.insert(stream).inserted { isConsistent = false }
     return .accept(tag: 1)

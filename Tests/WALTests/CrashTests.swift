@@ -137,7 +137,8 @@ private struct CrashRun {
     for _ in 0..<1500 {
       var segment = original
       for _ in 0..<random.randomBelow(4) + 1 {
-        let start = random.randomBelow(random.randomBool(Probability(1, in: 2)) ? fixture.end : segment.count)
+        let start = random.randomBelow(
+          random.randomBool(Probability(1, in: 2)) ? fixture.end : segment.count)
         let length = min(random.randomBelow(64) + 1, segment.count - start)
         let source = random.randomBelow(segment.count - length)
         for offset in 0..<length {

@@ -161,7 +161,9 @@ struct ACMESession {
     let identity: JSONValue =
       try accountURL.map { ["kid": .string($0)] } ?? ["jwk": JSONValue(parsing: Bytes(key.webKey))]
     let header = Base64.encodeURL(
-      Bytes(identity.merging(["alg": "ES256", "nonce": .optionalString(nonce), "url": .string(url)]).text()))
+      Bytes(
+        identity.merging(["alg": "ES256", "nonce": .optionalString(nonce), "url": .string(url)])
+          .text()))
     let body = payload.isNull ? "" : Base64.encodeURL(Bytes(payload.text()))
     let signature = Base64.encodeURL(try key.sign(Bytes("\(header).\(body)")))
     let message: JSONValue = [

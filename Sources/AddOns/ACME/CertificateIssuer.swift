@@ -65,7 +65,9 @@ public struct CertificateIssuer: Sendable {
   /// Attempts to obtain the order's certificate, and returns the updated state.
   private func placeOrder(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
     var state = state
-    if state.requiresSelfCheck(at: Machine.wallTime()), let reason = await selfCheckFailureReason(order.hosts) {
+    if state.requiresSelfCheck(at: Machine.wallTime()),
+      let reason = await selfCheckFailureReason(order.hosts)
+    {
       state.recordSelfCheckFailure(reason, at: Machine.wallTime())
       return state
     }

@@ -32,7 +32,7 @@ public struct CertificateController: Controller {
     (self.server, self.inspect) = (server, inspect)
   }
 
-  /// Returns the orders to place now. The caller must `finish` each of them.
+  /// Returns the orders to place now. The caller must call `finishOrder` for each.
   public mutating func takeOrders() -> [(order: CertificateOrder, state: OrderState)] {
     exchange(&due, with: [])
   }
@@ -48,14 +48,17 @@ public struct CertificateController: Controller {
       guard state.attempts >= 2, let failure = state.failure else { return nil }
       return OperationalProblem(
         .certificateOrder,
-        subject: OperationalProblem.objectSubject("secret", namespace: key.namespace, name: key.name),
+        subject: OperationalProblem.objectSubject(
+          "secret", namespace: key.namespace, name: key.name),
         "cannot obtain the certificate for secret/\(key.name) in namespace \(key.namespace): "
           + failure,
         fix: "the next attempt is at \(state.nextAttempt.rfc3339); see 'keelson help acme'")
     }.sorted { $0.subject < $1.subject }
   }
 
-  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .secret { return [.object(key)] }
     let kinds = [Kind.ingress, GatewayAPI.gateway]
@@ -84,7 +87,9 @@ public struct CertificateController: Controller {
       return step
     }
     guard !order.hosts.isEmpty, renewal ?? now <= now else {
-      if states.removeValue(forKey: key) != nil || OrderState.storedState(key, in: cache.view) != nil {
+      if states.removeValue(forKey: key) != nil
+        || OrderState.storedState(key, in: cache.view) != nil
+      {
         step.plans["state"] = [OrderState.removalWrite(for: key)]
       }
       if let renewal, renewal > now { step.requeue(at: renewal) }

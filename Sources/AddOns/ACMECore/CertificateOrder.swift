@@ -26,8 +26,9 @@ public struct CertificateOrder: Sendable {
       ACMENames.areCertificatesRequested(by: $0) && $0.meta.namespace == secret.namespace
         && Self.usesKeelsonClass($0, in: view)
     }
-    let requestedHosts = users.flatMap(Self.requestedCertificates).filter { $0.secret == secret }.flatMap(
-      \.hosts)
+    let requestedHosts = users.flatMap(Self.requestedCertificates).filter { $0.secret == secret }
+      .flatMap(
+        \.hosts)
     guard !requestedHosts.isEmpty else { return }
     guard stored == nil || stored?.meta.annotations[Self.managedAnnotation] != nil else {
       problems = [
@@ -56,7 +57,9 @@ public struct CertificateOrder: Sendable {
   }
 
   /// Returns the certificates that an Ingress or a Gateway requests.
-  static func requestedCertificates(of object: StoredObject) -> [(secret: ObjectKey, hosts: [String])] {
+  static func requestedCertificates(of object: StoredObject) -> [(
+    secret: ObjectKey, hosts: [String]
+  )] {
     guard ACMENames.areCertificatesRequested(by: object) else { return [] }
     let namespace = object.meta.namespace
     guard object.objectKey?.kind == .ingress else {
@@ -91,7 +94,8 @@ public struct CertificateOrder: Sendable {
     let address = ObjectAddress("v1", "Secret", namespace: secret.namespace, name: secret.name)
     let fields: JSONValue = [
       "metadata": [
-        "annotations": [Self.managedAnnotation: .string(server)], "uid": .optionalString(stored?.meta.uid),
+        "annotations": [Self.managedAnnotation: .string(server)],
+        "uid": .optionalString(stored?.meta.uid),
       ],
       "type": "kubernetes.io/tls",
       "data": ["tls.crt": .string(Base64.encode(chain)), "tls.key": .string(Base64.encode(key))],

@@ -53,7 +53,8 @@ public struct OrderState: Equatable, Sendable {
     // Limit the stored times, because the clock may have been wrong when they were stored.
     lastAttempt = WallTime(milliseconds: clampedInteger("lastAttempt", max: now.milliseconds))
     nextAttempt = WallTime(
-      milliseconds: clampedInteger("nextAttempt", max: now.milliseconds + Self.retryAfterMax.milliseconds))
+      milliseconds: clampedInteger(
+        "nextAttempt", max: now.milliseconds + Self.retryAfterMax.milliseconds))
     failure = json["failure"]?.string
     if let url = json["url"]?.string, let key = json["key"]?.string {
       pending = PendingOrder(url: url, key: key)

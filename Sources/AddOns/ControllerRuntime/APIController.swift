@@ -27,7 +27,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     self.logger = logger
   }
 
-  /// The controller. Call `wake` after modifying it.
+  /// The controller. Call `requestFullReconcile` after modifying it.
   public var decisions: Decisions {
     get { host.decisions }
     _modify { yield &host.decisions }

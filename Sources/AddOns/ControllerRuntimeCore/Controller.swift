@@ -17,7 +17,8 @@ public protocol Controller {
   /// Returns the keys to reconcile after an object was added, changed or removed. The cache already
   /// includes the change. The default implementation returns `.everything`, which is also
   /// reconciled once at startup.
-  func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey]
+  func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
+    -> [WorkKey]
 
   /// Reconciles a key. It is called after an object changes, after a response arrives, and at the
   /// `wakeTime` that the key's last reconciliation returned.
@@ -28,13 +29,15 @@ public protocol Controller {
   /// than 2xx is a failure.
   mutating func handle(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey)
 
-  /// Handles the result of the writes in `ControllerStep.plans` for one subject. `failure` is nil
+  /// Handles the result of the writes in `ReconcileResult.plans` for one subject. `failure` is nil
   /// if all of them succeeded.
   mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?)
 }
 
 extension Controller {
-  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
+    -> [WorkKey]
+  {
     [.everything]
   }
 

@@ -22,7 +22,8 @@ public enum CertificateReport: Sendable {
     return ["host": .string(try Machine.hostName()), "certificates": .array(rows)]
   }
 
-  private static func certificateRows(below directory: String, prefix: String, _ check: Check) throws(Errno)
+  private static func certificateRows(below directory: String, prefix: String, _ check: Check)
+    throws(Errno)
     -> [JSONValue]
   {
     var found: [JSONValue] = []
@@ -39,7 +40,9 @@ public enum CertificateReport: Sendable {
 
   /// Returns a row for each certificate in a file. A CA's file has two certificates during a
   /// rotation.
-  private static func certificateRows(ofFile path: String, named name: String, _ check: Check) -> [JSONValue] {
+  private static func certificateRows(ofFile path: String, named name: String, _ check: Check)
+    -> [JSONValue]
+  {
     do {
       let certificates = try Certificate.parseAll(inPEM: Files.read(path))
       let latest = certificates.filter { $0.isSigned(by: $0) }.max { $0.notAfter < $1.notAfter }

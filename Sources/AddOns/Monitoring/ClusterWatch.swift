@@ -112,7 +112,8 @@ final class ClusterWatch {
     Task(executorPreference: loop) { [client, logger] in
       do {
         for problem in problems.prefix(ClusterWatch.eventsMax) {
-          try await client.create(problem.kubernetesEvent(at: Machine.wallTime()), in: problem.eventsPath)
+          try await client.create(
+            problem.kubernetesEvent(at: Machine.wallTime()), in: problem.eventsPath)
         }
       } catch {
         logger.warn(

@@ -8,7 +8,7 @@ import PromQL
 /// Scrapes targets, stores their samples, and serves the Prometheus API. It runs on one event loop,
 /// and offloads queries, discovery and disk I/O to other threads.
 ///
-///     ClusterWatch --targets--> ScrapePool --samples--> StorageHost --snapshots--> QueryPort
+///     ClusterWatch --targets--> ScrapePool --samples--> SeriesStoreHost --> PrometheusAPIServer
 ///                                                       '--snapshots, samples-- RulerHost
 public final class Monitor {
   private let storage: SeriesStoreHost
@@ -30,7 +30,8 @@ public final class Monitor {
     storage = try SeriesStoreHost(settings, registry: registry, loop: loop, logger: logger)
     pool = try ScrapePool(
       storage: storage, registry: registry, client: client, loop: loop, logger: logger)
-    port = try PrometheusAPIServer(settings, storage: storage, registry: registry, loop: loop, logger: logger)
+    port = try PrometheusAPIServer(
+      settings, storage: storage, registry: registry, loop: loop, logger: logger)
     let externalURL = settings.externalURL ?? port.localURL
     registerTargetHandlers()
     registerStatusHandlers(settings, externalURL: externalURL)

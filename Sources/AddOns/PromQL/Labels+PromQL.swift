@@ -11,7 +11,8 @@ extension Labels {
 
   /// Writes the labels as Prometheus does in messages: `{__name__="up", job="api"}`.
   public var selectorText: String {
-    "{" + pairs.map { "\($0.name)=\(GoStringFormatting.quoted($0.value))" }.joined(separator: ", ") + "}"
+    "{" + pairs.map { "\($0.name)=\(GoStringFormatting.quoted($0.value))" }.joined(separator: ", ")
+      + "}"
   }
 
   /// Returns whether a label name needs no quotes. A metric name may also contain colons.

@@ -44,7 +44,9 @@ public struct CgroupHierarchy: Hashable, Sendable {
 
   /// Enables v2 controllers at each level from the mount's root to `directory`, because a cgroup
   /// has only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
-  public func delegateControllers(_ controllers: [String], below directory: String) -> [DelegationFailure] {
+  public func delegateControllers(_ controllers: [String], below directory: String)
+    -> [DelegationFailure]
+  {
     guard let root = unifiedMount, directory == root || directory.hasPrefix(bytes: root + "/")
     else {
       return []

@@ -88,7 +88,8 @@ public enum DirectoryWalk {
             continue
           }
           let inner = FileDescriptor(
-            owning: try checkErrno(unsafe clinux_open(directory.rawValue, name, options.rawValue, 0)))
+            owning: try checkErrno(
+              unsafe clinux_open(directory.rawValue, name, options.rawValue, 0)))
           let next = try OpenDirectory(inner, name: name)
           above.append(level)
           level = next

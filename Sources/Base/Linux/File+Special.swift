@@ -31,7 +31,9 @@ extension Files {
   }
 
   /// Creates a sealed, immutable executable file in memory, memfd_create(2).
-  public static func makeSealedExecutable(_ contents: Bytes, named name: String) throws(Errno) -> FileDescriptor {
+  public static func makeSealedExecutable(_ contents: Bytes, named name: String) throws(Errno)
+    -> FileDescriptor
+  {
     let file = FileDescriptor(owning: try checkErrno(unsafe clinux_memory_file(name, 1)))
     try file.write(contents)
     _ = try checkErrno(clinux_seal(file.rawValue))
@@ -57,7 +59,8 @@ extension Files {
     _ path: String, in directory: borrowing FileDescriptor, _ confinement: PathConfinement
   ) throws(Errno) -> FileDescriptor {
     FileDescriptor(
-      owning: try checkErrno(unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)))
+      owning: try checkErrno(
+        unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)))
   }
 }
 

@@ -11,7 +11,8 @@ public enum IPStack {
   /// Enables IP forwarding. Returns true if it was disabled before.
   @discardableResult
   public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
-    let path = family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6SysctlPath("forwarding", of: "all")
+    let path =
+      family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6SysctlPath("forwarding", of: "all")
     guard try Files.read(path) == "0\n" else { return false }
     if family == .v6 { try keepAcceptingRouterAdvertisements() }
     try Files.open(path, .write).write("1")
@@ -28,7 +29,9 @@ public enum IPStack {
       return try setIPv6Sysctl("disable_ipv6", of: link, to: "1")
     }
     // Duplicate address detection would make the link unusable for a second.
-    for name in ["accept_ra", "accept_dad", "disable_ipv6"] { try setIPv6Sysctl(name, of: link, to: "0") }
+    for name in ["accept_ra", "accept_dad", "disable_ipv6"] {
+      try setIPv6Sysctl(name, of: link, to: "0")
+    }
   }
 
   /// By default, a router ignores router advertisements. A host that gets its default route from
@@ -47,7 +50,8 @@ public enum IPStack {
     }
   }
 
-  private static func setIPv6Sysctl(_ name: String, of link: String, to value: Bytes) throws(Errno) {
+  private static func setIPv6Sysctl(_ name: String, of link: String, to value: Bytes) throws(Errno)
+  {
     try Files.open(ipv6SysctlPath(name, of: link), .write).write(value)
   }
 

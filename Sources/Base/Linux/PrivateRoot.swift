@@ -25,7 +25,9 @@ public struct PrivateRoot {
     try Mounts.mount("", at: "/", [.makeSlave, .recursive])
     try mountTmpfs("")
     try Files.open(staging + Self.marker, [.read, .create]).close()
-    for path in Self.systemDirectories where Files.exists(path) { try bindMount(path, [.recursive]) }
+    for path in Self.systemDirectories where Files.exists(path) {
+      try bindMount(path, [.recursive])
+    }
     // /etc/resolv.conf often links to a file in /run. The bind mount is not recursive, because the
     // mounts below /run belong to pods.
     if Files.exists("/run") { try bindMount("/run", []) }

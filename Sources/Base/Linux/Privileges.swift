@@ -25,7 +25,7 @@ public enum Privileges {
   }
 
   /// Sets the user and group of a single-threaded process to `id`, and sets `no_new_privs`. The
-  /// process keeps the capabilities until it calls `release`.
+  /// process keeps the capabilities until it calls `dropCapabilities`.
   public static func switchUser(_ id: UInt32, groups: [UInt32], keeping capabilities: [Capability])
     throws(Errno)
   {

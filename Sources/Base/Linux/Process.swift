@@ -25,7 +25,7 @@ public enum ProcessExit: Hashable, Sendable {
 
 /// The program, arguments and settings of a process to start.
 public struct ProcessSpecification: Sendable {
-  /// The path of the executable. Use `Process.find` to resolve a command name.
+  /// The path of the executable. Use `Process.findExecutable` to resolve a command name.
   public var path: String
   /// argv, its first element included.
   public var arguments: [String]

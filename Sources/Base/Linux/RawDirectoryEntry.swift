@@ -22,7 +22,8 @@ public struct RawDirectoryEntry {
     let noSymbolicLinks: UInt64 = 0x04
     let path = nullTerminated(Bytes(joining: ["./", path, "/"]))
     let flags = noSymbolicLinks | Files.PathConfinement.beneath.rawValue
-    return FileDescriptor(owning: try checkErrno(unsafe clinux_open_path(root.rawValue, path, flags)))
+    return FileDescriptor(
+      owning: try checkErrno(unsafe clinux_open_path(root.rawValue, path, flags)))
   }
 
   /// Returns nil if the name does not exist.

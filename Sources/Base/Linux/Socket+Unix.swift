@@ -17,7 +17,9 @@ extension Socket {
   }
 
   /// A socket address holds only 107 bytes, so the directory is referenced through a descriptor.
-  private static func openUnixSocket(_ path: String, by call: (String) -> Int32) throws(Errno) -> Socket {
+  private static func openUnixSocket(_ path: String, by call: (String) -> Int32) throws(Errno)
+    -> Socket
+  {
     let directory = try Files.open(Files.directory(of: path), [.read, .directory])
     let outcome = call("\(directory.procPath)/\(path.split(byte: "/").last ?? "")")
     return Socket(owning: try checkErrno(outcome))

@@ -52,8 +52,8 @@ public struct Socket: ~Copyable {
     return socket
   }
 
-  /// Starts to connect. The socket becomes writable on completion, and `pendingError` reports the
-  /// result.
+  /// Starts to connect. The socket becomes writable on completion, and `throwPendingError` reports
+  /// the result.
   public static func connect(to address: SocketAddress) throws(Errno) -> Socket {
     let socket = try open(for: address)
     _ = try checkErrno(clinux_no_delay(socket.rawValue))

@@ -46,7 +46,9 @@ public struct NetlinkAttribute: Equatable, Sendable {
     return attributes
   }
 
-  public func nestedAttributes() throws(NetlinkError) -> [NetlinkAttribute] { try Self.decodeAll(in: value) }
+  public func nestedAttributes() throws(NetlinkError) -> [NetlinkAttribute] {
+    try Self.decodeAll(in: value)
+  }
 
   public func number<Value: FixedWidthInteger>(_: Value.Type = Value.self) throws(NetlinkError)
     -> Value

@@ -9,9 +9,9 @@ import Transport
 
 /// Runs one `APICore` on an event loop with real connections.
 ///
-///     RequestDispatcher --\               /--> GzipResponses --> RequestDispatcher
+///     RequestDispatcher --\               /--> GzipResponseCompressor --> RequestDispatcher
 ///     StoreCaller ---------+--> APICore --+--> StoreCaller
-///     workers ------------/               \--> workers, UpstreamProxy, DashboardRequests
+///     workers ------------/               \--> workers, UpstreamProxy, DashboardRequestRunner
 ///
 /// If the core can respond immediately, the response is sent in the same loop iteration as the
 /// request. All methods must be called on the loop's thread.
@@ -98,7 +98,8 @@ public final class APIServer {
     upstreams = UpstreamProxy(
       dispatcher: dispatcher, agentTLS: configuration.agents, workers: workers, loop: loop,
       logger: logger)
-    dashboard = DashboardRequestRunner(configuration.dashboard, dispatcher: dispatcher, loop: loop) {
+    dashboard = DashboardRequestRunner(configuration.dashboard, dispatcher: dispatcher, loop: loop)
+    {
       host.enqueue($0)
     }
     history = try configuration.history.map { history throws(Errno) in
@@ -200,7 +201,9 @@ public final class APIServer {
   private func receive(_ event: APICore.Event) {
     if case .closed(let id) = event { history?.clientDisconnected(id) }
     if dashboard?.tryHandle(event) == true { return }
-    if upstreams?.tryHandle(event) != true, responses?.tryHandle(event) != true { host.enqueue(event) }
+    if upstreams?.tryHandle(event) != true, responses?.tryHandle(event) != true {
+      host.enqueue(event)
+    }
   }
 
   // MARK: - Effects
@@ -241,7 +244,9 @@ public final class APIServer {
     case .verify(let token): performTokenOperation(.verify(token), of: id)
     case .sign(let claims): performTokenOperation(.sign(claims), of: id)
     case .check(let token, let keys):
-      runOnWorker(for: id) { .verified(claims: JSONWebKey.verifiedClaims(of: token, signedByOneOf: keys)) }
+      runOnWorker(for: id) {
+        .verified(claims: JSONWebKey.verifiedClaims(of: token, signedByOneOf: keys))
+      }
     case .read(let path):
       runOnWorker(for: id) {
         do throws(Errno) {

@@ -50,12 +50,15 @@ final class OutboundCaller {
   }
 
   private func send(_ call: OutboundCall, completion: @escaping (OutboundCall.Outcome) -> Void) {
-    func completeWithFailure(_ reason: String) { loop.submitLocally { completion(.failed(reason)) } }
+    func completeWithFailure(_ reason: String) {
+      loop.submitLocally { completion(.failed(reason)) }
+    }
     guard let port = UInt16(exactly: call.port) else {
       return completeWithFailure("dial tcp: address \(call.port): invalid port")
     }
     guard let entry = clients(trusting: call.caBundle) else {
-      return completeWithFailure("unable to load root certificates: unable to parse bytes as PEM block")
+      return completeWithFailure(
+        "unable to load root certificates: unable to parse bytes as PEM block")
     }
     func finish(_ outcome: HTTPClient.Outcome) {
       switch outcome {

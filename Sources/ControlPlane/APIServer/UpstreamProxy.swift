@@ -58,7 +58,8 @@ final class UpstreamProxy {
           + "start it with --kubelet-client-certificate")
     }
     guard let address = Self.endpoint(request.address, request.port) else {
-      return respondWithInternalError(id, "node \"\(request.node)\" has no usable address for its node agent")
+      return respondWithInternalError(
+        id, "node \"\(request.node)\" has no usable address for its node agent")
     }
     let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: agentTLS, workers: workers))
     let stream = client.stream(
@@ -98,7 +99,9 @@ final class UpstreamProxy {
   func forwardRequest(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
     do throws(FrontProxy.SetupError) {
       streams[id] = ProxiedRequest(
-        stream: try proxy.stream(extensionCall) { [weak self] in self?.handleStreamEvent($0, for: id) },
+        stream: try proxy.stream(extensionCall) { [weak self] in
+          self?.handleStreamEvent($0, for: id)
+        },
         relayedResponse: ExtensionResponse(),
         wantsUpgrade: !extensionCall.call.fields.upgrades.isEmpty, agent: nil)
     } catch {
@@ -171,7 +174,8 @@ final class UpstreamProxy {
       guard let proxied = streams.removeValue(forKey: id) else { return }
       guard proxied.wantsUpgrade else {
         proxied.stream.cancel()
-        return handleUpstreamFailure("the server switched protocols without an upgrade request", proxied, id)
+        return handleUpstreamFailure(
+          "the server switched protocols without an upgrade request", proxied, id)
       }
       guard let relay = dispatcher.switchProtocols(id, fields) else {
         return proxied.stream.cancel()

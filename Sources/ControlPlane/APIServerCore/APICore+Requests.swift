@@ -36,7 +36,9 @@ extension APICore {
   }
 
   /// Sends the response for a request that has already been removed from all tables.
-  private mutating func sendFinalResponse(_ id: RequestID, _ response: APIResponse, _ warnings: [String]) {
+  private mutating func sendFinalResponse(
+    _ id: RequestID, _ response: APIResponse, _ warnings: [String]
+  ) {
     guard !warnings.isEmpty else { return emit(.respond(id, response)) }
     var response = response
     response.fields.append(warnings: warnings)
@@ -78,7 +80,9 @@ extension APICore {
   }
 
   /// Returns nil if the request must wait for a flow control seat or a time slice.
-  private mutating func nextAction(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction? {
+  private mutating func nextAction(_ exchange: inout RequestState) throws(APIStatus)
+    -> HandlerAction?
+  {
     let serving = ServerContext(
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
@@ -182,7 +186,9 @@ extension APICore {
     case .range(let response):
       for id in ids { setStoreRevision(response.header?.revision ?? 0, id) }
     case .rejected(let status):
-      for id in ids where isAwaitingResponse(id) { respond(id, Self.apiStatus(of: status).response) }
+      for id in ids where isAwaitingResponse(id) {
+        respond(id, Self.apiStatus(of: status).response)
+      }
     case .unknown:
       // Retrying a read is safe. The request's own timeout limits the retries.
       awaitingFreshness += ids.filter(isAwaitingResponse)
@@ -262,7 +268,8 @@ extension APICore {
   /// Resumes the next request of each queue whose first one has finished.
   mutating func resumeQueuedWriters() {
     guard !writeQueues.isEmpty else { return }
-    for key in writeQueues.filter({ $0.value.first.map(isAwaitingResponse) != true }).keys.sorted() {
+    for key in writeQueues.filter({ $0.value.first.map(isAwaitingResponse) != true }).keys.sorted()
+    {
       while let first = writeQueues[key]?.first, !isAwaitingResponse(first) {
         _ = writeQueues[key]?.popFirst()
         if let next = writeQueues[key]?.first { advanceRequest(next) }

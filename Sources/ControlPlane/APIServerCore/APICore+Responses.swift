@@ -65,7 +65,9 @@ extension APICore {
     audit?.recordResponse(id, response, at: now.wall)
   }
 
-  private func addResponseFields(_ flow: HeaderFields?, of id: RequestID, to fields: inout HeaderFields) {
+  private func addResponseFields(
+    _ flow: HeaderFields?, of id: RequestID, to fields: inout HeaderFields
+  ) {
     if let auditID = audit?.auditID(of: id) { fields.append("audit-id", Bytes(auditID)) }
     for field in flow ?? HeaderFields() { fields.append(field) }
   }

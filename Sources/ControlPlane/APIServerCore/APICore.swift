@@ -190,7 +190,9 @@ public struct APICore: Core, Sendable {
   /// Whether the view is populated, so that requests can be served.
   public var isReady: Bool { cache.isReady }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     now = moment
     tokens.removeExpired(now.instant)
     if events.contains(where: \.startsIteration) {

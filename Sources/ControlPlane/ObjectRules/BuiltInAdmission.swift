@@ -18,7 +18,8 @@ public enum BuiltInAdmission {
   /// RuntimeClass.
   static func admitNewPodWithView(_ pod: inout CoreV1.Pod, _ view: ClusterView) -> Rejection? {
     LimitRangeAdmission.applyDefaults(&pod, in: view)
-    return PodClassAdmission.setPriority(&pod, in: view) ?? PodClassAdmission.applyRuntimeClass(&pod, in: view)
+    return PodClassAdmission.setPriority(&pod, in: view)
+      ?? PodClassAdmission.applyRuntimeClass(&pod, in: view)
   }
 
   /// Adds the finalizer that keeps a deleted namespace until the namespace controller has emptied

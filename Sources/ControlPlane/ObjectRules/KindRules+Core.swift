@@ -29,7 +29,8 @@ extension KindRules {
       content: { $0.validateService($1) }, update: { $0.validateServiceUpdate($1, replacing: $2) },
       status: { $0.validateLoadBalancerStatus($1) }),
     .endpoints: KindRules(
-      defaults: { ConstantDefaults.endpoints.apply(to: &$0) }, content: { $0.validateEndpoints($1) }),
+      defaults: { ConstantDefaults.endpoints.apply(to: &$0) }, content: { $0.validateEndpoints($1) }
+    ),
     .endpointSlice: KindRules(
       countsGenerations: true, defaults: ClusterDefaults.defaultEndpointSlice,
       content: { $0.validateEndpointSlice($1) },
@@ -119,7 +120,8 @@ extension KindRules {
       countsGenerations: true, defaults: { ConstantDefaults.flowSchema.apply(to: &$0) },
       newStatus: emptyStatus, content: { $0.validateFlowSchema($1) }),
     kind("prioritylevelconfigurations"): KindRules(
-      countsGenerations: true, defaults: ClusterDefaults.defaultPriorityLevel, newStatus: emptyStatus,
+      countsGenerations: true, defaults: ClusterDefaults.defaultPriorityLevel,
+      newStatus: emptyStatus,
       content: { $0.validatePriorityLevel($1) }),
   ]
 
@@ -161,7 +163,9 @@ extension KindRules {
 /// Admission that depends on other objects in the cluster.
 enum ClusterAdmission {
   /// Sets the newest IngressClass that is marked as the default (DefaultIngressClass).
-  static func setDefaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView) -> Rejection? {
+  static func setDefaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView)
+    -> Rejection?
+  {
     guard let kind = Kind.stored(plural: "ingressclasses"),
       IngressClasses.className(in: ingress) == nil
     else { return nil }
@@ -180,7 +184,9 @@ enum ClusterAdmission {
   }
 
   /// Rejects a second default PriorityClass (plugin Priority).
-  static func rejectSecondDefaultPriorityClass(_ object: inout JSONObject, in view: ClusterView) -> Rejection? {
+  static func rejectSecondDefaultPriorityClass(_ object: inout JSONObject, in view: ClusterView)
+    -> Rejection?
+  {
     guard SchedulingV1.PriorityClass(object).globalDefault else { return nil }
     let other = view.objects(.priorityClass).first { SchedulingV1.PriorityClass($0).globalDefault }
     guard let other else { return nil }

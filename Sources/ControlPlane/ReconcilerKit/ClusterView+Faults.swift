@@ -17,7 +17,8 @@ extension ClusterView {
   /// Whether the key, or the API object that it is derived from, is unreadable.
   public func isUnreadable(_ key: StoreKey) -> Bool {
     guard !unreadable.isEmpty else { return false }
-    return unreadable[key] != nil || sourceObjectKey(of: key).flatMap { unreadable[.object($0)] } != nil
+    return unreadable[key] != nil
+      || sourceObjectKey(of: key).flatMap { unreadable[.object($0)] } != nil
   }
 
   /// Returns the API object that a key is derived from, or that a node report describes.
@@ -55,6 +56,7 @@ extension ClusterView {
   /// a crash is quarantined.
   public func beginProcessing(_ key: WorkKey) {
     guard let reader else { return }
-    reader.crashContext.setCurrentWork(reconciler: reader.name, key: key.text, revision: revision(of: key))
+    reader.crashContext.setCurrentWork(
+      reconciler: reader.name, key: key.text, revision: revision(of: key))
   }
 }

@@ -96,12 +96,15 @@ public struct ClusterView: Sendable {
   private func slice(of kind: Kind, in namespace: String?) -> ArraySlice<StoredObject> {
     guard let all = byCollection[kind.collection] else { return [] }
     guard let namespace else {
-      return kind.isCustom ? all.objects(withPrefix: KeyCollection.objects(kind).prefix) : all.items[...]
+      return kind.isCustom
+        ? all.objects(withPrefix: KeyCollection.objects(kind).prefix) : all.items[...]
     }
     return all.objects(withPrefix: Bytes("/registry/\(kind.directory)/\(namespace)/"))
   }
 
-  private func hasLabelIndex(_ kind: Kind) -> Bool { isFullyIndexed && ObjectsByLabel.isIndexed(kind) }
+  private func hasLabelIndex(_ kind: Kind) -> Bool {
+    isFullyIndexed && ObjectsByLabel.isIndexed(kind)
+  }
 
   private func hasSelectorIndex(_ kind: Kind) -> Bool {
     isFullyIndexed ? ObjectsBySelector.isIndexed(kind) : kind == .podDisruptionBudget
@@ -182,7 +185,9 @@ public struct ClusterView: Sendable {
   }
 
   /// Returns up to `limit` matching members of a group, and stops scanning at the limit.
-  public func firstMembers(_ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool)
+  public func firstMembers(
+    _ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool
+  )
     -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
@@ -191,7 +196,8 @@ public struct ClusterView: Sendable {
 
   /// Returns up to `limit` consecutive members of a group, starting at a non-negative offset and
   /// wrapping around at the end.
-  public func sampleMembers(_ limit: Int, of group: ObjectGroup, startingAt offset: Int) -> [StoredObject]
+  public func sampleMembers(_ limit: Int, of group: ObjectGroup, startingAt offset: Int)
+    -> [StoredObject]
   {
     precondition(isFullyIndexed, "the view does not have this group")
     let all = indexes.byGroup[group]?.items ?? []
@@ -224,7 +230,8 @@ public struct ClusterView: Sendable {
 
   /// Returns the records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
-    byCollection[.network]?.objects(withPrefix: NetworkKey.endpoints(service, slice: "").bytes) ?? []
+    byCollection[.network]?.objects(withPrefix: NetworkKey.endpoints(service, slice: "").bytes)
+      ?? []
   }
 
   /// Returns when a node's Lease was last renewed, or nil if it has none. Uses the local time at

@@ -90,11 +90,11 @@ public struct PlanContext: Sendable {
   public var random: PRNG
   /// The field manager that owns the written fields. If nil, ownership is not tracked.
   @IndirectOptional public var manager: FieldManager?
-  /// The response to the key's last `Plan.usageRequest`. Each reconciliation of the key receives it
-  /// until a plan has been executed.
+  /// The response to the key's last `ReconcilePlan.usageRequest`. Each reconciliation of the key
+  /// receives it until a plan has been executed.
   @IndirectOptional public var usage: UsageResponse?
-  /// The outcome of the key's last `Plan.externalCall`. Each reconciliation of the key receives it
-  /// until a plan has been executed.
+  /// The outcome of the key's last `ReconcilePlan.externalCall`. Each reconciliation of the key
+  /// receives it until a plan has been executed.
   @IndirectOptional public var externalCallOutcome: ExternalCall.Outcome?
   /// A value that a reconciler can save for the next reconciliation of the same key. It is retained
   /// only if the plan is executed, and is lost with leadership, so a reconciler must be safe

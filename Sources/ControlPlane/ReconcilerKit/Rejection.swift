@@ -68,7 +68,8 @@ extension Rejection {
   public var message: String {
     switch self {
     case .invalid(let kind, let name, let errors):
-      return "\(Self.groupQualifiedName(kind.name, kind)) \"\(name)\" is invalid: \(Self.aggregateMessage(errors))"
+      return
+        "\(Self.groupQualifiedName(kind.name, kind)) \"\(name)\" is invalid: \(Self.aggregateMessage(errors))"
     case .badRequest(let text), .failed(let text): return text
     case .denied(let denial): return denial.message
     case .awaitsWebhooks(let calls):
@@ -78,19 +79,25 @@ extension Rejection {
     case .forbidden(let kind, let name, let reason):
       return "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: \(reason)"
     case .namespaceTerminating(let kind, let name, let namespace):
-      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: unable to create new content in "
+      return
+        "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: unable to create new content in "
         + "namespace \(namespace) because it is being terminated"
-    case .notFound(let kind, let name): return "\(Self.qualifiedResourceName(kind)) \"\(name)\" not found"
+    case .notFound(let kind, let name):
+      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" not found"
     case .alreadyExists(let kind, let name):
       return "\(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
     case .beingDeleted(let kind, let name):
-      return "object is being deleted: \(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
+      return
+        "object is being deleted: \(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
     case .conflict(let kind, let name, let reason):
-      return "Operation cannot be fulfilled on \(Self.qualifiedResourceName(kind)) \"\(name)\": \(reason)"
+      return
+        "Operation cannot be fulfilled on \(Self.qualifiedResourceName(kind)) \"\(name)\": \(reason)"
     }
   }
 
-  private static func qualifiedResourceName(_ kind: Kind) -> String { groupQualifiedName(kind.plural, kind) }
+  private static func qualifiedResourceName(_ kind: Kind) -> String {
+    groupQualifiedName(kind.plural, kind)
+  }
 
   private static func groupQualifiedName(_ name: String, _ kind: Kind) -> String {
     kind.group.isEmpty ? name : "\(name).\(kind.group)"

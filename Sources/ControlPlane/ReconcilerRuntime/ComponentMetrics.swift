@@ -37,7 +37,9 @@ public final class ComponentMetrics: Sendable {
     return registry.render()
   }
 
-  private func readLatestValue(_ value: (Snapshot) -> Double) -> Double { latest.withLock { value($0) } }
+  private func readLatestValue(_ value: (Snapshot) -> Double) -> Double {
+    latest.withLock { value($0) }
+  }
 
   private func addStoreMetrics() {
     registry.addComputedGauge(
@@ -64,7 +66,8 @@ public final class ComponentMetrics: Sendable {
     registry.addComputedCounter(
       "workqueue_retries_total", help: "Total number of retries handled by workqueue",
       labels: labels
-    ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].counters.retries) } }
+    ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].counters.retries) }
+    }
     registry.addComputedGauge(
       "keelson_reconciler_acting",
       help: "1 if this replica of the reconciler is active, 0 if it is on standby", labels: labels

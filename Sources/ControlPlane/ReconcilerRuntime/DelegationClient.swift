@@ -25,7 +25,9 @@ public final class DelegationClient {
 
   /// `completion` is called once, asynchronously. If a server fails, the step is sent to the next
   /// one, which is safe because admission writes nothing.
-  public func admit(_ step: DelegatedStep, completion: @escaping (DelegatedStep.AdmissionOutcome) -> Void) {
+  public func admit(
+    _ step: DelegatedStep, completion: @escaping (DelegatedStep.AdmissionOutcome) -> Void
+  ) {
     var request = HTTPClient.Request("POST", DelegatedStep.path)
     request.fields = ["content-type": "application/json", "user-agent": "keelson"]
     request.body = step.body

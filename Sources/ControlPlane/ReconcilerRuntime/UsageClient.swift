@@ -58,7 +58,8 @@ public final class UsageClient {
     client.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [self] result in
       fetchDocuments(
         paths.dropFirst(), by: client,
-        into: documents.merging([path: Self.responseDocument(result)]) { $1 }, completion: completion)
+        into: documents.merging([path: Self.responseDocument(result)]) { $1 },
+        completion: completion)
     }
   }
 

@@ -114,9 +114,12 @@ extension ControlComponent {
     return plan.steps.count
   }
 
-  private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> ReconcilePlan
+  private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext)
+    -> ReconcilePlan
   {
-    if isQuarantined(key, in: index) { return ReconcilePlan(requeueAfter: KeyQuarantine.retryDelay) }
+    if isQuarantined(key, in: index) {
+      return ReconcilePlan(requeueAfter: KeyQuarantine.retryDelay)
+    }
     // Skip an unreadable key. Otherwise the reconciler would clean up as if the object had been
     // deleted.
     if case .key(let key) = key, view.isUnreadable(key) { return .nothing }
@@ -131,7 +134,9 @@ extension ControlComponent {
     {
       var lease: Int64 = 0
       if step.event != nil {
-        guard let leaseID = eventLease.takeLeaseID(now: now.instant) else { return requestEventLease() }
+        guard let leaseID = eventLease.takeLeaseID(now: now.instant) else {
+          return requestEventLease()
+        }
         lease = leaseID
       }
       run.steps.removeFirst()
@@ -158,7 +163,8 @@ extension ControlComponent {
     finishPlanIfDone(index, key)
   }
 
-  mutating func recordRejection(_ rejection: Rejection, in run: inout PlanExecution, of index: Int) {
+  mutating func recordRejection(_ rejection: Rejection, in run: inout PlanExecution, of index: Int)
+  {
     runners[index].counters.rejections += 1
     // Only the first rejection of a plan is logged.
     if !run.hasFailed {
@@ -339,8 +345,9 @@ extension ControlComponent {
   }
 
   /// Delays the key's next plan until the informers have seen these writes.
-  private func awaitWrites(_ commit: InFlightCommit, _ response: TxnResponse, in run: inout PlanExecution)
-  {
+  private func awaitWrites(
+    _ commit: InFlightCommit, _ response: TxnResponse, in run: inout PlanExecution
+  ) {
     if configuration.plantedBug.is(.planBeforeOwnCommit) { return }
     let revision = response.header?.revision ?? 0
     for (position, informer) in commit.writtenInformers.enumerated() {
@@ -374,7 +381,9 @@ extension ControlComponent {
 
   mutating func requestEventLease() {
     needsEventLease = true
-    if let grant = eventLease.nextGrantCall(now: now.instant) { sendStoreCall(grant, for: .eventLease) }
+    if let grant = eventLease.nextGrantCall(now: now.instant) {
+      sendStoreCall(grant, for: .eventLease)
+    }
   }
 
   mutating func handleEventLeaseGrant(_ result: StoreResult) {

@@ -25,7 +25,9 @@ extension ControlComponent {
   }
 
   private mutating func decodeObject(_ value: KeyValue, at key: StoreKey) -> StoredObject? {
-    if quarantine.quarantinedRevision(of: .key(key), in: KeyQuarantine.informer) == value.modRevision {
+    if quarantine.quarantinedRevision(of: .key(key), in: KeyQuarantine.informer)
+      == value.modRevision
+    {
       return substituteForInvalidValue(
         for: value, at: key, because: "the process crashed twice while decoding this key")
     }

@@ -22,8 +22,9 @@ extension ControlComponent {
     emit(.delegate(ticket, delegated))
   }
 
-  mutating func handleAdmissionResult(_ ticket: DelegationTicket, _ outcome: DelegatedStep.AdmissionOutcome)
-  {
+  mutating func handleAdmissionResult(
+    _ ticket: DelegationTicket, _ outcome: DelegatedStep.AdmissionOutcome
+  ) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term, var run = runners[index][run: key] else { return }
     runners[index].inFlight -= 1

@@ -42,7 +42,9 @@ extension ControlComponent {
     var remainingSeconds: Int64?
     if case .leaseKeepAlive(let seconds) = result { remainingSeconds = seconds }
     if result == .rejected(.leaseNotFound) { remainingSeconds = 0 }
-    if !session.handleKeepAlive(lease, seconds: remainingSeconds, now: now.instant) { handleSessionLoss() }
+    if !session.handleKeepAlive(lease, seconds: remainingSeconds, now: now.instant) {
+      handleSessionLoss()
+    }
   }
 
   /// The election keys were deleted with the lease.

@@ -40,7 +40,9 @@ extension ControlComponent {
       index, informers[index].handle(delivery, now: now.instant, random: &random))
   }
 
-  func shouldWatch(_ collection: KeyCollection) -> Bool { !isInColdStandby || collection == .candidates }
+  func shouldWatch(_ collection: KeyCollection) -> Bool {
+    !isInColdStandby || collection == .candidates
+  }
 
   /// Starts watching the collections that a cold standby skipped.
   mutating func leaveColdStandby() {
@@ -69,7 +71,8 @@ extension ControlComponent {
       // Forget the collection's unreadable keys. Applying the list adds back those that still
       // exist.
       view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
-      applyInformerChanges(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
+      applyInformerChanges(
+        Informer.changes(found, against: view.objects(in: collections[index])), to: index)
       // A list omits objects that were created and deleted since the last event, such as a pod that
       // a plan created and a user deleted. Nothing else would requeue their owners. The first list
       // of a new group cannot have missed anything.
@@ -144,7 +147,8 @@ extension ControlComponent {
       let (text, revision) =
         crashContext == nil ? ("", 0) : (change.key.text, view.revision(of: .key(key)))
       for reader in readers[index] where runners[reader].isActive {
-        crashContext?.setCurrentWork(reconciler: runners[reader].name, key: text, revision: revision)
+        crashContext?.setCurrentWork(
+          reconciler: runners[reader].name, key: text, revision: revision)
         var keys = notifyReconciler(reader, of: key, old: old, new: new)
         if isUnreadable, case .object(let key) = key {
           keys += runners[reader].reconciler.affectedKeys(unreadable: key, in: view)

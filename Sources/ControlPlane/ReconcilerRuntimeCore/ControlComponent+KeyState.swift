@@ -53,7 +53,9 @@ extension ControlComponent {
         WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key), externalCall))
   }
 
-  mutating func handleExternalCallOutcome(_ ticket: WaitingPlanTicket, _ outcome: ExternalCall.Outcome) {
+  mutating func handleExternalCallOutcome(
+    _ ticket: WaitingPlanTicket, _ outcome: ExternalCall.Outcome
+  ) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == runners[index].term else { return }
     runners[index].keyStates[key]?.hasExternalCallInFlight = false

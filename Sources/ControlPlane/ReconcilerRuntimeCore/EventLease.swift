@@ -26,7 +26,7 @@ public struct EventLease: Sendable {
   }
 
   /// Returns the lease for one more Event, or nil if a new one must be requested with
-  /// `grantRequest`.
+  /// `nextGrantCall`.
   public mutating func takeLeaseID(now: Instant) -> Int64? {
     guard case .held(let id, let until, let remaining) = phase else { return nil }
     guard remaining > 0, now < until else {

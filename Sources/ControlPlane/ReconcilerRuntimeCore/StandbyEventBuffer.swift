@@ -29,7 +29,9 @@ struct StandbyEventBuffer: Sendable {
   /// Removes and returns one delivery for each watch.
   mutating func flush() -> [(watch: StoreWatchID, delivery: StoreWatchDelivery)] {
     defer { (batches, count) = ([], 0) }
-    return batches.map { ($0.watch, .events(revision: $0.revision, Self.droppingSupersededPuts(of: $0.events))) }
+    return batches.map {
+      ($0.watch, .events(revision: $0.revision, Self.droppingSupersededPuts(of: $0.events)))
+    }
   }
 
   /// Drops each put that is directly followed, among the events of its key, by another put.

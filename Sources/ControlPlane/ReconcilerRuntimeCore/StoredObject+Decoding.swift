@@ -34,14 +34,15 @@ extension StoredObject {
     let isTextOnly = Self.shouldKeepAsText(key, kv.value, kinds)
     let keepsValue = keepsText || isTextOnly || key.collection == .network
     self.init(
-      key: key, json: try Self.decodeJSON(of: kv, at: key, &subtrees), createRevision: kv.createRevision,
+      key: key, json: try Self.decodeJSON(of: kv, at: key, &subtrees),
+      createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease,
       value: keepsValue ? Bytes(kv.value.array) : nil, retainsTree: !isTextOnly)
   }
 
   /// Creates an object whose JSON is parsed on first access, which makes long lists cheap. Text
-  /// that `JSONOutline` does not accept is parsed immediately, so that errors are thrown here. The
-  /// object retains its text.
+  /// that `JSONMemberOffsets` does not accept is parsed immediately, so that errors are thrown
+  /// here. The object retains its text.
   public static func decodingLazily(
     _ kv: KeyValue, asText kinds: Set<Kind> = [], sharing subtrees: Guarded<SharedSubtrees>
   ) throws(UndecodableObjectError) -> StoredObject {
@@ -60,7 +61,8 @@ extension StoredObject {
   /// long string, so they would save little memory and be slow to parse again.
   private static let textBytesMax = 2048
 
-  private static func shouldKeepAsText(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
+  private static func shouldKeepAsText(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool
+  {
     guard case .object(let object) = key else { return false }
     // A CRD's tree is ten times the size of its text, and `APITypes` caches the parts that are
     // used.

@@ -72,7 +72,8 @@ public struct WritePipeline: Sendable {
     request = rebased
     for (key, chain) in extended {
       chains[key] = chain
-      ticket.positions.append(ChainPosition(key: key, chain: chain.id, roundTrip: chain.roundTrips + 1))
+      ticket.positions.append(
+        ChainPosition(key: key, chain: chain.id, roundTrip: chain.roundTrips + 1))
     }
     return ticket
   }

@@ -16,7 +16,7 @@ extension ObjectRegistry {
   }
 
   /// Runs the mutating policies and webhooks, and returns whether they changed the object. See
-  /// `AdmissionChain.mutate` for the two edit closures.
+  /// `AdmissionChain.runMutatingAdmission` for the two edit closures.
   @discardableResult
   func runMutatingAdmission(
     _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
@@ -25,7 +25,8 @@ extension ObjectRegistry {
   ) throws(Rejection) -> Bool {
     // Patches rely on the fields that Go always encodes, such as an empty `status`.
     guard view.admission.mutates,
-      var chain = makeAdmissionChain(attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
+      var chain = makeAdmissionChain(
+        attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
     else { return false }
     let before = chain.request.object
     let mutated = try chain.runMutatingAdmission(
@@ -53,7 +54,8 @@ extension ObjectRegistry {
     if attempt.kind.isIngressOrGatewayClass, let warning = IngressClasses.warning(for: object) {
       notes.warnings.append(warning)
     }
-    try makeAdmissionChain(attempt, object, in: view, context)?.runValidatingAdmission(notes: &notes)
+    try makeAdmissionChain(attempt, object, in: view, context)?.runValidatingAdmission(
+      notes: &notes)
   }
 
   /// Admits a reconciler's binding as the Binding that a client would post. Returns the target node

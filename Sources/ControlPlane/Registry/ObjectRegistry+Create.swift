@@ -37,7 +37,8 @@ extension ObjectRegistry {
       throw other.meta.isBeingDeleted
         ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
     }
-    let allocations = try allocateAddressesAndPorts(for: key, &object, in: view, &context, &transaction)
+    let allocations = try allocateAddressesAndPorts(
+      for: key, &object, in: view, &context, &transaction)
     try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
     transaction.addCompare(.object(key), modRevision: 0)
     transaction.put(key, object)

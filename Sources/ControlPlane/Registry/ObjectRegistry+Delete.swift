@@ -15,7 +15,8 @@ extension ObjectRegistry {
     if key.kind == .namespace, Self.immortalNamespaces.contains(key.name) {
       throw .forbidden(key.kind, name: key.name, reason: "this namespace may not be deleted")
     }
-    if key.kind == .priorityClass, PodClassAdmission.system.contains(where: { $0.name == key.name }) {
+    if key.kind == .priorityClass, PodClassAdmission.system.contains(where: { $0.name == key.name })
+    {
       throw .forbidden(
         key.kind, name: key.name,
         reason: "this is a system priority class and cannot be deleted")
@@ -101,7 +102,8 @@ extension ObjectRegistry {
   private static let orphan = "orphan"
 
   /// Returns the object's finalizers, with the one for the propagation policy.
-  private static func deletionFinalizers(of old: StoredObject, _ options: DeleteOptions) -> [String] {
+  private static func deletionFinalizers(of old: StoredObject, _ options: DeleteOptions) -> [String]
+  {
     guard let propagation = options.propagation else { return old.meta.finalizers }
     let others = old.meta.finalizers.filter { $0 != foreground && $0 != orphan }
     switch propagation {

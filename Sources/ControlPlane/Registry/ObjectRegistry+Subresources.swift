@@ -16,7 +16,8 @@ extension ObjectRegistry {
     let key = Self.objectKey(of: old)
     try Self.checkIdentity(of: json, replacing: old, key)
     let current = old.json.inSerializedForm(of: key.kind)
-    var object = Self.withSubresourceFields(subresource, of: json, current, key.kind, at: context.now)
+    var object = Self.withSubresourceFields(
+      subresource, of: json, current, key.kind, at: context.now)
     Self.copyManagedFields(context, from: json, into: &object)
     Self.updateManagedFields(context, from: current, to: &object, of: key.kind)
     let admission = context.admission
@@ -24,12 +25,15 @@ extension ObjectRegistry {
     let attempt = WriteAttempt(
       operation: .update, kind: key.kind, old: old, subresource: subresource.rawValue)
     let managedFields = object["metadata"]?["managedFields"]
-    try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) { patched in
-      patched = Self.withSubresourceFields(subresource, of: patched, current, key.kind, at: context.now)
+    try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
+      patched in
+      patched = Self.withSubresourceFields(
+        subresource, of: patched, current, key.kind, at: context.now)
       patched.editMember("metadata") { $0["managedFields"] = managedFields }
     }
     guard object != current else {
-      return try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
+      return try runValidatingAdmission(
+        object, attempt, in: view, admission, notes: &transaction.notes)
     }
     if key.kind == .pod, object["spec"] != current["spec"] {
       object.metadata.generation = old.meta.generation &+ 1
@@ -55,7 +59,8 @@ extension ObjectRegistry {
 
   /// Returns the current object with the subresource's fields from `json`.
   private static func withSubresourceFields(
-    _ subresource: WriteIntent.Subresource, of json: JSONObject, _ current: JSONObject, _ kind: Kind,
+    _ subresource: WriteIntent.Subresource, of json: JSONObject, _ current: JSONObject,
+    _ kind: Kind,
     at now: WallTime
   ) -> JSONObject {
     var object = current

@@ -39,7 +39,9 @@ extension ObjectRegistry {
     guard admission.admitsNoOpWrites || object != before else {
       return Self.migrateStorageVersion(old, in: view, into: &transaction)
     }
-    let isMutated = try runMutatingAdmission(&desired, attempt, in: view, admission, notes: &transaction.notes) {
+    let isMutated = try runMutatingAdmission(
+      &desired, attempt, in: view, admission, notes: &transaction.notes
+    ) {
       patched throws(Rejection) in
       try Self.checkIdentity(of: patched, replacing: old, key)
       patched = Self.withDefaults(patched, replacing: current, key.kind, rules)
@@ -142,7 +144,9 @@ extension ObjectRegistry {
     Self.updateManagedFields(
       context, from: current, to: &object, of: key.kind, subresource: "status")
     let managedFields = object["metadata"]?["managedFields"]
-    let isMutated = try runMutatingAdmission(&object, attempt, in: view, admission, notes: &transaction.notes) {
+    let isMutated = try runMutatingAdmission(
+      &object, attempt, in: view, admission, notes: &transaction.notes
+    ) {
       patched in
       rules.defaults(&patched)
       patched = Self.withStatus(of: patched, current, key.kind, at: context.now)

@@ -104,7 +104,8 @@ enum ServiceAccountAdmission {
   private static func tokenVolume(_ name: String) -> JSONValue {
     let token: JSONValue = ["expirationSeconds": .number(tokenSeconds), "path": "token"]
     let certificates: JSONValue = [
-      "name": .string(PodConfigSources.rootCertificates), "items": [["key": "ca.crt", "path": "ca.crt"]],
+      "name": .string(PodConfigSources.rootCertificates),
+      "items": [["key": "ca.crt", "path": "ca.crt"]],
     ]
     let field: JSONValue = ["apiVersion": "v1", "fieldPath": "metadata.namespace"]
     return [

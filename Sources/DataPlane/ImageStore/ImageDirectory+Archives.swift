@@ -32,7 +32,8 @@ extension ImageDirectory {
     let kind = try file.map { try Files.status($0).kind }
     if let file, kind == .file { return file }
     if kind == .directory {
-      throw LoadedArchive.malformedArchiveError("it is a directory; create a tar file from it first")
+      throw LoadedArchive.malformedArchiveError(
+        "it is a directory; create a tar file from it first")
     }
     let path = workspace.uniquePath()
     let copy = try Files.open(path, [.write, .create])

@@ -56,7 +56,8 @@ extension ImageDirectory {
     else { return nil }
     try workspace.protectFromCollection(image.contents)
     // A full pull restores missing files, or an image that was removed in the meantime.
-    let files = ([image.manifest, image.id] + image.layers).map(blobPath) + image.diffIDs.map(layerPath)
+    let files =
+      ([image.manifest, image.id] + image.layers).map(blobPath) + image.diffIDs.map(layerPath)
     guard files.allSatisfy(Files.exists), try readCatalog().image(named: name) == image else {
       return nil
     }

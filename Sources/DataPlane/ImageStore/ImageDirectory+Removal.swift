@@ -12,7 +12,9 @@ extension ImageDirectory {
   public func removeTagOrImage(_ name: String, describe: (String) -> String) throws(ImageError) {
     guard try !readCatalog().images.isEmpty else { throw .unknownImage(name) }
     try withImageErrors(to: "remove \(name)") {
-      try updateCatalog { try $0.removeTagOrImage(name, holders: pruneAndListHolders().mapValues(describe)) }
+      try updateCatalog {
+        try $0.removeTagOrImage(name, holders: pruneAndListHolders().mapValues(describe))
+      }
       try removeUnreferencedFiles()
     }
   }
@@ -54,7 +56,7 @@ extension ImageDirectory {
       needed.formUnion(try readCatalog().images.flatMap(\.contents).map(\.hex))
       // An image directory from an earlier release has no `directories` and no `metadata`.
       for parent in [partial, blobs, layers, directories, metadata] where Files.exists(parent) {
-        // Names in `partial` may have a suffix after the digest; see `BlobAccess`.
+        // Names in `partial` may have a suffix after the digest; see `BlobReusePolicy`.
         for name in try Files.list(parent) where !needed.contains(String(name.prefix(64))) {
           let path = parent + "/" + name
           if let minimumAge, try age(of: path) < minimumAge { continue }

@@ -10,9 +10,9 @@ import Linux
 ///     layers/<diff id>/  unpacked layers, in the format of overlayfs
 ///     directories/<diff id>  the `LayerDirectories` of an unpacked layer
 ///     metadata/<id>/     the metadata layer of an image that needs one; see `MetadataLayerPlan`
-///     partial/<digest>   downloads that can be resumed, and the records of `BlobAccess`
+///     partial/<digest>   downloads that can be resumed, and the records of `BlobReusePolicy`
 ///     holds/<id>-<hash>  a link to the directory of a pod that uses the image
-///     work/<random>/     see `Workspace`
+///     work/<random>/     see `ImageWorkspace`
 ///     lock               held briefly to change the catalog, the holds or the claims
 ///
 /// Blobs and layers are added and removed by renaming, so a crash never leaves a partial one.
@@ -72,7 +72,9 @@ public struct ImageDirectory: Sendable {
         try markUsed(image.id)
         var local = try ImageConfiguration(readDocument(image.id)).makeLocalImage(
           image, layerPath: layerPath)
-        if Files.exists(metadataLayerPath(image.id)) { local.layers.append(metadataLayerPath(image.id)) }
+        if Files.exists(metadataLayerPath(image.id)) {
+          local.layers.append(metadataLayerPath(image.id))
+        }
         return local
       }
     }
@@ -136,7 +138,9 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Runs `body` and converts system errors to `ImageError`. Called at the module's entry points.
-  func withImageErrors<Value>(to action: String, _ body: () throws -> Value) throws(ImageError) -> Value {
+  func withImageErrors<Value>(to action: String, _ body: () throws -> Value) throws(ImageError)
+    -> Value
+  {
     do {
       return try body()
     } catch let error as ImageError {

@@ -35,7 +35,9 @@ struct ImageInstaller: Sendable {
     return image
   }
 
-  private func fetchPlatformManifest(from topLevel: BlobDescriptor) throws -> (ContentDigest, ImageManifest) {
+  private func fetchPlatformManifest(from topLevel: BlobDescriptor) throws -> (
+    ContentDigest, ImageManifest
+  ) {
     var blob = topLevel
     for _ in 0...Self.indexDepthMax {
       switch try ImageManifest.parse(
@@ -48,7 +50,8 @@ struct ImageInstaller: Sendable {
     throw ImageError.malformed("the image index", reason: "it is nested too deeply")
   }
 
-  private func fetchDocument(_ blob: BlobDescriptor, _ resource: RegistryFetch.Resource) throws -> Bytes
+  private func fetchDocument(_ blob: BlobDescriptor, _ resource: RegistryFetch.Resource) throws
+    -> Bytes
   {
     guard blob.sizeBytes <= BlobDescriptor.documentBytesMax else {
       throw ImageError.malformed(resource.description, reason: "it is too large")

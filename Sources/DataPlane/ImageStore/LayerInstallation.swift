@@ -31,7 +31,8 @@ struct LayerInstallation: Sendable {
     let actual = try Files.open(store.blobPath(blob), .read).readTar(unpacker.handle)
     guard actual == diffID else { throw ImageError.wrongDiffID(expected: diffID, actual: actual) }
     let directories = try unpacker.finish()
-    try Files.open(temporaryDirectoriesFilePath(index), [.write, .create]).write(directories.encoded)
+    try Files.open(temporaryDirectoriesFilePath(index), [.write, .create]).write(
+      directories.encoded)
     if isPresent { try Mounts.removeTree(temporaryPaths[index]) }
   }
 
@@ -39,9 +40,12 @@ struct LayerInstallation: Sendable {
   func commit() throws {
     let layers = zip(temporaryPaths, image.diffIDs.map(store.layerPath)).map(FileMove.init)
     let lists = temporaryPaths.indices.map {
-      FileMove(source: temporaryDirectoriesFilePath($0), target: store.directoriesFilePath(image.diffIDs[$0]))
+      FileMove(
+        source: temporaryDirectoriesFilePath($0),
+        target: store.directoriesFilePath(image.diffIDs[$0]))
     }
-    let metadata = FileMove(source: workspace.uniquePath(), target: store.metadataLayerPath(image.id))
+    let metadata = FileMove(
+      source: workspace.uniquePath(), target: store.metadataLayerPath(image.id))
     if !Files.exists(metadata.target) {
       try Self.makeMetadataLayer(
         at: metadata.source, layers: layers.map(\.currentPath), lists: lists.map(\.currentPath))
@@ -70,7 +74,8 @@ struct LayerInstallation: Sendable {
 
   private static func makeMetadataLayer(at path: String, layers: [String], lists: [String]) throws {
     let directories = try lists.map { try LayerDirectories(decoding: Files.read($0), file: $0) }
-    let entries = try MetadataLayerPlan.computeEntries(for: directories) { layer, path, followsLinks in
+    let entries = try MetadataLayerPlan.computeEntries(for: directories) {
+      layer, path, followsLinks in
       try LayerPathResolver(layers[layer]).lookUp(path, followsLinks: followsLinks)
     }
     if entries.isEmpty { return }

@@ -4,8 +4,8 @@ import Linux
 
 /// Writes the entries of a layer's tar to a directory that overlayfs can use as a lower layer.
 ///
-/// No entry can affect a file outside that directory: `LayerTree` resolves the parent of each
-/// entry, and no call follows a symbolic link in the last component.
+/// No entry can affect a file outside that directory: `LayerPathResolver` resolves the parent of
+/// each entry, and no call follows a symbolic link in the last component.
 final class LayerUnpacker {
   private let tree: LayerPathResolver
   private let writesContents: Bool
@@ -114,7 +114,8 @@ final class LayerUnpacker {
     case .file: file = try destination.open([.write, .create, .exclusive])
     case .directory:
       if !isMerged { try makeDirectory(destination, path: path, isOpaque: existing != nil) }
-      try addDirectoryUsage(bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
+      try addDirectoryUsage(
+        bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
       properties[path]?.isImplicit = false
       // Copy the bytes to avoid retaining the whole PAX header.
       for (name, value) in entry.attributes {
@@ -123,7 +124,9 @@ final class LayerUnpacker {
       times[path] = entry.modified
     case .symbolicLink(let target): try destination.makeSymbolicLink(to: target)
     case .hardLink(let target):
-      try tree.resolveDirectory(target.parent).withEntry(target.name) { try destination.makeHardLink(to: $0) }
+      try tree.resolveDirectory(target.parent).withEntry(target.name) {
+        try destination.makeHardLink(to: $0)
+      }
     case .characterDevice(let major, let minor):
       try destination.makeNode(.characterDevice, major: major, minor: minor)
     case .blockDevice(let major, let minor):
@@ -153,7 +156,8 @@ final class LayerUnpacker {
   }
 
   /// Opens a directory, and creates the components for which the tar had no entry so far.
-  private func openOrCreateDirectory(_ path: TarPath) throws -> LayerPathResolver.OpenLayerDirectory {
+  private func openOrCreateDirectory(_ path: TarPath) throws -> LayerPathResolver.OpenLayerDirectory
+  {
     if let cached, cached.path == path { return cached.directory }
     let found = try tree.resolveDirectory(path) { [self] destination, path, isWhiteout in
       if isWhiteout { try destination.remove() }

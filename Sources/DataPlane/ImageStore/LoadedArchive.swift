@@ -25,14 +25,17 @@ struct LoadedArchive {
         }
       case .contents(let part): try current?.draft.append(part)
       case .hole:
-        throw Self.malformedArchiveError("it contains a sparse file; create it without the tar option --sparse")
+        throw Self.malformedArchiveError(
+          "it contains a sparse file; create it without the tar option --sparse")
       case .end:
         if let (path, draft) = current.take() { files[path] = try workspace.storeBlob(draft) }
       }
     }
   }
 
-  static func malformedArchiveError(_ reason: String) -> ImageError { .malformed("the archive", reason: reason) }
+  static func malformedArchiveError(_ reason: String) -> ImageError {
+    .malformed("the archive", reason: reason)
+  }
 
   func indexEntries() throws -> [ArchiveIndex.ImageEntry] {
     let entries =
@@ -50,7 +53,8 @@ struct LoadedArchive {
     switch content {
     case .manifest(let blob): blob
     case .files(let configuration, let layers):
-      try workspace.storeManifest(configuration: blobDescriptor(configuration), layers: layers.map(blobDescriptor))
+      try workspace.storeManifest(
+        configuration: blobDescriptor(configuration), layers: layers.map(blobDescriptor))
     }
   }
 

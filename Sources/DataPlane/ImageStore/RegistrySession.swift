@@ -51,7 +51,8 @@ final class RegistrySession: Sendable {
     do {
       return try fetchUntilComplete(.manifest(version), into: nil) { _ in false }
     } catch {
-      guard let imageError = error as? ImageError, RegistryFetch.shouldRetryWithGet(after: imageError)
+      guard let imageError = error as? ImageError,
+        RegistryFetch.shouldRetryWithGet(after: imageError)
       else {
         throw error
       }
@@ -113,7 +114,8 @@ final class RegistrySession: Sendable {
         failure.error, isTemporary: failure.isTemporary, storedBytes: draft?.sizeBytes ?? 0))
   }
 
-  private static func readBody(from connection: BlockingHTTPConnection) throws(HTTPClientError) -> Bytes
+  private static func readBody(from connection: BlockingHTTPConnection) throws(HTTPClientError)
+    -> Bytes
   {
     var body = ByteBuffer()
     while body.count < bodyBytesMax, let part = try connection.readBodyChunk() { body.write(part) }

@@ -55,7 +55,9 @@ public struct ImageCatalog: Equatable, Sendable {
 
   /// Removes a tag, and its image if that was the last tag. Given a digest or at least 12 digits of
   /// an ID, removes the matching images. `holders` maps each ID in use to one of its users.
-  public mutating func removeTagOrImage(_ text: String, holders: [ContentDigest: String]) throws(ImageError) {
+  public mutating func removeTagOrImage(_ text: String, holders: [ContentDigest: String])
+    throws(ImageError)
+  {
     var imagesToRemove = images.filter {
       $0.id.description == text || (text.hasPrefix($0.id.short) && $0.id.hex.hasPrefix(text))
     }

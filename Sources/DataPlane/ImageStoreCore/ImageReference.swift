@@ -40,7 +40,8 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     try requireValidName(
       Self.isRepositoryPath(path),
       "the repository name must be at most 255 letters and digits, separated by . _ - or /")
-    try requireValidName(tag.map(Self.isTag) ?? true, "the tag must be 1 to 128 letters, digits, . _ or -")
+    try requireValidName(
+      tag.map(Self.isTag) ?? true, "the tag must be 1 to 128 letters, digits, . _ or -")
     try requireValidName(
       digestText == nil || digest != nil,
       "the digest must be sha256: followed by 64 hexadecimal digits")

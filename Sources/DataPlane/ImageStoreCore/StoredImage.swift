@@ -50,11 +50,13 @@ extension StoredImage {
       let size = value["size"]?.int64, size >= 0
     else { return nil }
     self.init(
-      repository: repository, digest: digest, tags: value.stringArrayField("tags"), manifest: manifest,
+      repository: repository, digest: digest, tags: value.stringArrayField("tags"),
+      manifest: manifest,
       id: id,
       layers: value.stringArrayField("layers").compactMap { ContentDigest($0) },
       diffIDs: value.stringArrayField("diffIDs").compactMap { ContentDigest($0) }, sizeBytes: size,
-      isImported: value["imported"]?.bool == true, fingerprints: value.stringArrayField("fingerprints"))
+      isImported: value["imported"]?.bool == true,
+      fingerprints: value.stringArrayField("fingerprints"))
   }
 
   var json: JSONValue {

@@ -4,7 +4,7 @@ import Base
 /// (github.com/google/cel-spec, doc/langdef.md).
 ///
 ///     text --CELParser--> Syntax --Checker--> TypedNode --Evaluation--> Value
-///                                                 \--CostEstimate--> estimated cost
+///                                                 \--CostEstimator--> estimated cost
 public struct CELExpression: Sendable {
   /// The type of the result. It is `dyn` if the type is known only at run time.
   public let type: CELType
@@ -14,7 +14,8 @@ public struct CELExpression: Sendable {
 
   /// Compiles an expression. Throws all type errors, or the first syntax error.
   public init(
-    _ text: String, variables declared: [String: CELType] = [:], library: FunctionLibrary = .kubernetes
+    _ text: String, variables declared: [String: CELType] = [:],
+    library: FunctionLibrary = .kubernetes
   ) throws(CompileError) {
     var checker = TypeChecker(variables: declared, library: library)
     do throws(CompileError.Issue) {

@@ -126,7 +126,9 @@ public struct APIClient: Sendable {
       && !path.contains("dryRun=All")
   }
 
-  private func sendAllowingNotFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {
+  private func sendAllowingNotFound(_ method: Bytes, _ path: String) async throws(APIFailure)
+    -> JSONValue?
+  {
     let response = try await send(method, path)
     guard response.status.rawValue != 404 else { return .none }
     return try JSONValue(response: response.body, status: Int(response.status.rawValue))

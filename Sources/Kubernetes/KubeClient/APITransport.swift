@@ -59,7 +59,9 @@ final class APITransport: Sendable {
     APIFailure("the API server at \(context.server.authority) is not responding: \(error)")
   }
 
-  private static func tlsSettings(of context: KubeconfigContext, embeddedIn file: String) -> TLSSettings {
+  private static func tlsSettings(of context: KubeconfigContext, embeddedIn file: String)
+    -> TLSSettings
+  {
     func path(_ pem: KubeconfigContext.PEMSource) -> String {
       if case .file(let path) = pem { path } else { file }
     }

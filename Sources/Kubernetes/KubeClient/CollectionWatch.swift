@@ -60,7 +60,8 @@ final class CollectionWatch {
       }
     } catch {
       follower.handleFailure(error, into: &changes)
-      scheduleRequest(after: Backoff.ofCalls.delay(afterFailures: follower.failures, random: &random))
+      scheduleRequest(
+        after: Backoff.ofCalls.delay(afterFailures: follower.failures, random: &random))
     }
     for change in changes { output.yield(change) }
   }

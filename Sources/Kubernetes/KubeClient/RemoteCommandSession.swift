@@ -87,7 +87,9 @@ public final class RemoteCommandSession: ChannelDelegate {
   public func received(_ bytes: Bytes, on channel: Channel) {
     var rest = bytes
     do {
-      while completion != nil, let message = try messages.nextMessage(from: &rest) { handle(message) }
+      while completion != nil, let message = try messages.nextMessage(from: &rest) {
+        handle(message)
+      }
     } catch {
       finish(.failure(APIFailure("the API server sent an invalid WebSocket frame: \(error)")))
     }

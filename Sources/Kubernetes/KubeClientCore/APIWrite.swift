@@ -38,7 +38,9 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   }
 
   /// Replaces the entire status. Fails with 409 if the object has changed since `observed`.
-  public static func replaceStatus(_ address: ObjectAddress, _ status: JSONValue, observed: JSONValue)
+  public static func replaceStatus(
+    _ address: ObjectAddress, _ status: JSONValue, observed: JSONValue
+  )
     -> APIWrite
   {
     var object = observed.object ?? JSONObject()

@@ -36,7 +36,8 @@ public struct CollectionFollower: Sendable {
     unread.removeAll()
   }
 
-  /// Handles a part of the body. If this throws, the caller closes the connection and calls `fail`.
+  /// Handles a part of the body. If this throws, the caller closes the connection and calls
+  /// `handleFailure`.
   public mutating func receive(_ bytes: Bytes, into changes: inout [CollectionChange])
     throws(APIFailure)
   {
@@ -49,7 +50,7 @@ public struct CollectionFollower: Sendable {
     unread.write(rest)
   }
 
-  /// Handles the end of the response. If this throws, the caller calls `fail`.
+  /// Handles the end of the response. If this throws, the caller calls `handleFailure`.
   public mutating func endResponse(into changes: inout [CollectionChange]) throws(APIFailure) {
     if !isWatching {
       let list = try JSONValue(response: unread.take(), status: status)
@@ -63,7 +64,8 @@ public struct CollectionFollower: Sendable {
     failures = 0
   }
 
-  public mutating func handleFailure(_ failure: APIFailure, into changes: inout [CollectionChange]) {
+  public mutating func handleFailure(_ failure: APIFailure, into changes: inout [CollectionChange])
+  {
     failures += 1
     // Relist if the kind was removed (404), the version was compacted (410), or a restored store
     // has not reached the version (504).

@@ -48,7 +48,8 @@ public struct KubeconfigContext: Equatable, Sendable {
     server = try Self.parseServerURL(cluster["server"]?.string ?? "")
     serverName = cluster["tls-server-name"]?.string ?? server.host
     namespace = context["namespace"]?.string.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
-    authority = try Self.pemSource("certificate-authority", in: cluster, directory: clusterDirectory)
+    authority = try Self.pemSource(
+      "certificate-authority", in: cluster, directory: clusterDirectory)
     certificate = try Self.pemSource("client-certificate", in: user, directory: directory)
     key = try Self.pemSource("client-key", in: user, directory: directory)
     token = user["token"]?.string?.filter { !$0.isWhitespace }

@@ -15,7 +15,8 @@ public enum SHA256 {
   private static let initialHash = primes.prefix(8).map { fractionalBits(Double($0).squareRoot()) }
   private static let constants = primes.map { prime in
     // Newton's method converges on each cube root long before the last iteration.
-    fractionalBits((0..<40).reduce(2.0) { root, _ in (2 * root + Double(prime) / (root * root)) / 3 })
+    fractionalBits(
+      (0..<40).reduce(2.0) { root, _ in (2 * root + Double(prime) / (root * root)) / 3 })
   }
 
   private static func fractionalBits(_ root: Double) -> UInt32 {

@@ -231,7 +231,9 @@ extension KeyCollection: Comparable {
     if case .group = self { true } else { false }
   }
 
-  public static func < (left: KeyCollection, right: KeyCollection) -> Bool { left.prefix < right.prefix }
+  public static func < (left: KeyCollection, right: KeyCollection) -> Bool {
+    left.prefix < right.prefix
+  }
 }
 
 extension StoreKey {

@@ -23,7 +23,8 @@ public struct DeletedPodRetention: Sendable {
   }
 
   /// Adds a file, and returns the files that must be deleted to make room. Add files oldest first.
-  public mutating func addFile(_ name: DeletedPodFileName, bytes size: Int) -> [DeletedPodFileName] {
+  public mutating func addFile(_ name: DeletedPodFileName, bytes size: Int) -> [DeletedPodFileName]
+  {
     let size = max(size, Self.fileBytesMin)
     namespaces[name.namespace, default: NamespaceFiles()].files.append((name, size))
     namespaces[name.namespace]?.bytes += size
@@ -50,7 +51,9 @@ public struct DeletedPodRetention: Sendable {
     }?.key
   }
 
-  private mutating func removeOldestFiles(from namespace: String, count: Int) -> [DeletedPodFileName] {
+  private mutating func removeOldestFiles(from namespace: String, count: Int)
+    -> [DeletedPodFileName]
+  {
     guard var entry = namespaces.removeValue(forKey: namespace) else { return [] }
     let removed = Array(entry.files.prefix(count))
     let freed = removed.map(\.bytes).reduce(0, +)

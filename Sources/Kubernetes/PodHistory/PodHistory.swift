@@ -49,6 +49,8 @@ public struct PodHistory: Equatable, Sendable {
   public init(file: Bytes) {
     guard let json = try? JSONValue(parsing: file), json["format"] == Self.format else { return }
     events = json[list: "events"].compactMap { DeletedPod.Event($0) }
-    for peak in json["peaks"]?.object?.members ?? [] { peaks[peak.name] = ResourceUsage(peak.value) }
+    for peak in json["peaks"]?.object?.members ?? [] {
+      peaks[peak.name] = ResourceUsage(peak.value)
+    }
   }
 }

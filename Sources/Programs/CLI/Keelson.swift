@@ -35,7 +35,8 @@ public enum Keelson {
       return commands.run(arguments)
     }
     do {
-      return sidecar.run(try SidecarDefaults.argumentsWithDefaults(of: sidecar, Array(arguments.dropFirst())))
+      return sidecar.run(
+        try SidecarDefaults.argumentsWithDefaults(of: sidecar, Array(arguments.dropFirst())))
     } catch {
       printError("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
       return 1

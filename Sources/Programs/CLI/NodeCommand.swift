@@ -96,7 +96,8 @@ extension FlagValues {
     let directory = NodeDirectory(text("dir"))
     guard isGiven("dir"), directory.isUsed else {
       let example = ClusterDirectory.defaultPath + "/nodes/n1"
-      throw InvalidFlagError("--dir must be set to the data directory of a node agent, such as \(example)")
+      throw InvalidFlagError(
+        "--dir must be set to the data directory of a node agent, such as \(example)")
     }
     return ShutdownFiles(directory)
   }

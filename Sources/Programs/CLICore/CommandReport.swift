@@ -10,7 +10,9 @@ public struct CommandReport: Sendable {
   public var notes: [String] = []
 
   /// Returns the text as one line. `printOutput` escapes the other control characters.
-  public static func singleLine(_ text: String) -> String { text.replacing(bytes: "\n", with: "\\n") }
+  public static func singleLine(_ text: String) -> String {
+    text.replacing(bytes: "\n", with: "\\n")
+  }
 
   /// Aligns rows as kubectl does. A table without rows has no heading.
   static func formatTable(_ heading: [String], _ rows: [[String]]) -> String {

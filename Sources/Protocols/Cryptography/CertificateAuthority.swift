@@ -122,7 +122,9 @@ public struct CertificateAuthority: Sendable {
     guard let subject = unsafe X509_get_subject_name(pointer) else {
       throw .library(reason: popOpenSSLError())
     }
-    for organization in profile.organizations { try unsafe addNameEntry(subject, "O", organization) }
+    for organization in profile.organizations {
+      try unsafe addNameEntry(subject, "O", organization)
+    }
     try unsafe addNameEntry(subject, "CN", profile.commonName)
     return certificate
   }

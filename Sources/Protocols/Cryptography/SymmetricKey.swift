@@ -43,7 +43,9 @@ public struct SymmetricKey: EncryptionKey {
   public func seal(_ plain: Bytes, context: Bytes) -> Bytes {
     let salt = SecureRandom.bytes(Self.saltBytes)
     var tag = [UInt8](repeating: 0, count: Self.tagBytes)
-    guard let body = encryptOrDecrypt(plain, salt: salt, context: context, tag: &tag, isSealing: true) else {
+    guard
+      let body = encryptOrDecrypt(plain, salt: salt, context: context, tag: &tag, isSealing: true)
+    else {
       preconditionFailure("OpenSSL lacks AES-GCM: \(popOpenSSLError())")
     }
     return Bytes(joining: [salt, body, Bytes(tag)])

@@ -21,7 +21,8 @@ public enum UnixCrypt {
     case "5", "6":
       guard let rounds = parts.count == 4 ? 5000 : UInt32(parts[2].removingPrefix("rounds=") ?? "")
       else { return false }
-      checksum = shaCrypt(parts[1] == "5" ? .sha256 : .sha512, password, salt.prefix(16), Int(rounds))
+      checksum = shaCrypt(
+        parts[1] == "5" ? .sha256 : .sha512, password, salt.prefix(16), Int(rounds))
     default: return Bcrypt.matches(password, hash: Bytes(hash))
     }
     let expected = Array(parts[parts.count - 1].utf8)

@@ -60,7 +60,9 @@ private struct MessageReader {
   /// at most one pointer for each.
   private static let pointersMax = 127
 
-  mutating func readUInt16() throws(DNSError) -> UInt16 { try UInt16(readByte()) << 8 | UInt16(readByte()) }
+  mutating func readUInt16() throws(DNSError) -> UInt16 {
+    try UInt16(readByte()) << 8 | UInt16(readByte())
+  }
 
   mutating func readQuestion() throws(DNSError) -> Question {
     var question = Question(try readName(), RecordType(try readUInt16()))

@@ -13,7 +13,9 @@ extension DomainName {
       ?? reverseLookupRange(of: .v6, in: .reverseIPv6, labelBits: 4, radix: 16)
   }
 
-  private func reverseLookupRange(of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int)
+  private func reverseLookupRange(
+    of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int
+  )
     -> IPRange?
   {
     guard let labels = relativeName(in: domain)?.labels else { return nil }

@@ -3,7 +3,7 @@ import Base
 /// Reads bits from incremental input, least significant bit of each byte first (RFC 1951 §3.1.1).
 ///
 /// Reading past the input throws `truncated`. After more input is appended, reading resumes at the
-/// last `commit`, so a decoder needs no state within a symbol or a header.
+/// last `commitPosition`, so a decoder needs no state within a symbol or a header.
 struct DeflateBitReader: Sendable {
   private var bytes: [UInt8] = []
   private var bitOffset = 0

@@ -75,7 +75,8 @@ struct DeflateBlock {
   }
 
   private func encodedBitCount(with codes: Codes) -> Int {
-    codes.literals.encodedBitCount(for: literalCounts) + codes.distances.encodedBitCount(for: distanceCounts) + extraBits
+    codes.literals.encodedBitCount(for: literalCounts)
+      + codes.distances.encodedBitCount(for: distanceCounts) + extraBits
   }
 
   private func writeTokens(with codes: Codes, to output: inout DeflateBitWriter) {

@@ -63,7 +63,9 @@ struct PrefixCode: Sendable {
   }
 
   /// Returns the encoded size in bits for the given symbol frequencies.
-  func encodedBitCount(for counts: [Int]) -> Int { zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 } }
+  func encodedBitCount(for counts: [Int]) -> Int {
+    zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 }
+  }
 
   func write(_ symbol: Int, to output: inout DeflateBitWriter) {
     output.write(codeWords[symbol], bits: lengths[symbol])

@@ -12,7 +12,9 @@ extension HeaderFields {
 
   /// The protocols that a request wants to switch to, in lower case (RFC 9110 §7.8).
   public var upgrades: [String] {
-    guard listElements("connection").contains(where: { $0.lowercased() == "upgrade" }) else { return [] }
+    guard listElements("connection").contains(where: { $0.lowercased() == "upgrade" }) else {
+      return []
+    }
     return listElements("upgrade").map { $0.lowercased() }
   }
 

@@ -28,7 +28,9 @@ extension JSONField {
   public func error(_ reason: String) -> Failure { Failure(path: path, reason: reason) }
 
   /// Throws unless the value is null, or a mapping whose members are all known or ignored.
-  public func rejectUnknownMembers(_ known: [String], ignoring ignored: [String] = []) throws(Failure) {
+  public func rejectUnknownMembers(_ known: [String], ignoring ignored: [String] = [])
+    throws(Failure)
+  {
     for name in try keys() where !known.contains(name) && !ignored.contains(name) {
       throw self[name].error("unknown field; \(Self.spellingHint(for: name, among: known))")
     }
@@ -44,7 +46,9 @@ extension JSONField {
 
   private static func spellingHint(for word: String, among known: [String]) -> String {
     // The search is quadratic, and the word is untrusted input.
-    SpellingSuggester.nearest(to: String(word.prefix(100)), among: known).map { "did you mean \($0)?" }
+    SpellingSuggester.nearest(to: String(word.prefix(100)), among: known).map {
+      "did you mean \($0)?"
+    }
       ?? "expected " + known.joined(separator: ", ")
   }
 }

@@ -24,7 +24,8 @@ public struct JSONOptions: Hashable, Sendable {
   public var limitsCombiningMarks: Bool
 
   public init(
-    depthMax: Int = 256, bytesMax: Int = 64 << 20, duplicateMembers: DuplicateMemberPolicy = .rejected,
+    depthMax: Int = 256, bytesMax: Int = 64 << 20,
+    duplicateMembers: DuplicateMemberPolicy = .rejected,
     invalidUnicode: InvalidUnicodePolicy = .rejected, limitsCombiningMarks: Bool = false
   ) {
     self.depthMax = depthMax
@@ -174,7 +175,8 @@ struct JSONParser {
     let first = elements.count
     while true {
       let known = duplicates.count
-      elements.append(isShared ? try parseSharedSubtree(depth: depth) : try parseValue(depth: depth))
+      elements.append(
+        isShared ? try parseSharedSubtree(depth: depth) : try parseValue(depth: depth))
       for position in known..<duplicates.count {
         let inner = duplicates[position]
         let separator = inner.utf8.first == UInt8(ascii: "[") ? "" : "."

@@ -137,7 +137,9 @@ extension JSONPatch.Operation {
       guard let value = target[source] else { throw .pathNotFound(source) }
       if source == path { return }
       if source.isPrefix(of: path) { throw .movedIntoItself(path) }
-      if path.tokens.count > source.tokens.count { try budget.chargeForInsertion(value, at: path, isCopy: true) }
+      if path.tokens.count > source.tokens.count {
+        try budget.chargeForInsertion(value, at: path, isCopy: true)
+      }
       try target.applyEdit(.remove, at: source, &budget)
       try target.applyEdit(.add(value), at: path, &budget)
     case .copy(let source, let path):
@@ -178,7 +180,9 @@ extension JSONValue {
   fileprivate mutating func applyEdit(
     _ edit: Edit, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
-    guard pointer.tokens.isEmpty else { return try applyNestedEdit(edit, pointer, depth: 0, &budget) }
+    guard pointer.tokens.isEmpty else {
+      return try applyNestedEdit(edit, pointer, depth: 0, &budget)
+    }
     switch edit {
     case .add(let value), .replace(let value): self = value
     case .remove: throw .pathNotFound(pointer)

@@ -18,7 +18,7 @@ extension JSONReaderError {
 ///     let port = try spec["port"].ifPresent?.integer(in: 1...65_535)    // optional
 ///
 /// A missing member is null, and a null list or mapping is empty. A format adds its own accessors
-/// in an extension for its error type, using `read`.
+/// in an extension for its error type, using `convertValue`.
 public struct JSONReader<Failure: JSONReaderError>: Sendable {
   public let value: JSONValue
   // The path is kept in parts, so that reading a member builds no string. Accessors are inlinable
@@ -78,9 +78,13 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
     return converted
   }
 
-  @inlinable public func string() throws(Failure) -> String { try convertValue("a string", \.string) }
+  @inlinable public func string() throws(Failure) -> String {
+    try convertValue("a string", \.string)
+  }
 
-  @inlinable public func bool() throws(Failure) -> Bool { try convertValue("true or false", \.bool) }
+  @inlinable public func bool() throws(Failure) -> Bool {
+    try convertValue("true or false", \.bool)
+  }
 
   /// Reads an integer within the range, which must also fit in an `Int64`.
   @inlinable public func integer<Number: FixedWidthInteger>(

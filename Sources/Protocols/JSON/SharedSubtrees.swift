@@ -2,7 +2,7 @@ import Base
 
 /// A table of the subtrees that many documents have in common, such as the containers of a
 /// Deployment's pods, or of successive versions of one pod. Each is stored once, as an
-/// `EncodedObject`. Longer strings are interned too.
+/// `LazyJSONObject`. Longer strings are interned too.
 ///
 /// A subtree is an object that is the value of one of the named members, or an element of that
 /// value. It stays in the table at least as long as a value refers to it.
@@ -49,7 +49,8 @@ public struct SharedSubtrees: Sendable {
   /// Returns the recently read compact subtree that is a prefix of `text`, if any. No object's text
   /// is a prefix of another's, so the caller need not find the end of the object first.
   func recentObject(atStartOf text: Bytes) -> LazyJSONObject? {
-    guard !recent.isEmpty, let slot = Self.recentSlotIndex(of: text), let object = objects[recent[slot]],
+    guard !recent.isEmpty, let slot = Self.recentSlotIndex(of: text),
+      let object = objects[recent[slot]],
       object.isCompact, text.hasPrefix(object.text)
     else { return nil }
     return object

@@ -203,7 +203,7 @@ public struct ProtobufReader: Sendable {
     return Int(length)
   }
 
-  /// Limits the reader to an embedded message. Returns the outer end offset for `leave`.
+  /// Limits the reader to an embedded message. Returns the outer end offset for `leaveMessage`.
   @inlinable
   mutating func enterMessage(_ field: ProtobufField) throws(ProtobufError) -> Int {
     let length = try readLength(field)

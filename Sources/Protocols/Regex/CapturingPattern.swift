@@ -40,7 +40,9 @@ public struct CapturingPattern: Sendable {
   public func expand(_ template: String, in text: String) -> String? {
     let bytes = Bytes(text)
     var search = RegexSearch<CaptureOffsets>(program, in: bytes)
-    return search.find(from: 0, acceptsAnyMatch: false).map { expandTemplate(template, from: $0, in: bytes) }
+    return search.find(from: 0, acceptsAnyMatch: false).map {
+      expandTemplate(template, from: $0, in: bytes)
+    }
   }
 
   /// Returns `text` with each match replaced by the expanded template.
@@ -49,13 +51,16 @@ public struct CapturingPattern: Sendable {
     var search = RegexSearch<CaptureOffsets>(program, in: bytes)
     var (result, end) = ("", 0)
     for match in search.findAll(limit: .max) {
-      result += bytes[end..<match.range.lowerBound].text + expandTemplate(template, from: match, in: bytes)
+      result +=
+        bytes[end..<match.range.lowerBound].text + expandTemplate(template, from: match, in: bytes)
       end = match.range.upperBound
     }
     return result + bytes.dropFirst(end).text
   }
 
-  private func expandTemplate(_ template: String, from match: RegexSearch<CaptureOffsets>.Match, in text: Bytes)
+  private func expandTemplate(
+    _ template: String, from match: RegexSearch<CaptureOffsets>.Match, in text: Bytes
+  )
     -> String
   {
     var (result, rest) = ("", template[...])
@@ -80,7 +85,8 @@ public struct CapturingPattern: Sendable {
     return String(name)
   }
 
-  private func range(named name: String, in match: RegexSearch<CaptureOffsets>.Match) -> Range<Int>? {
+  private func range(named name: String, in match: RegexSearch<CaptureOffsets>.Match) -> Range<Int>?
+  {
     guard let number = Int(name), String(number) == name else {
       return groupNames.firstIndex(of: name).flatMap(match.notes.range)
     }

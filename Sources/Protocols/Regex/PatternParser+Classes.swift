@@ -88,7 +88,9 @@ extension PatternParser {
     }
     if name == "Any" { return .init(isNegated: !isNegated) }
     if GeneralCategory.exists(name) { return .init(category: name, isNegated: isNegated) }
-    guard let ranges = UnicodeScripts.ranges[name] else { throw makeError(.characterRange, from: start) }
+    guard let ranges = UnicodeScripts.ranges[name] else {
+      throw makeError(.characterRange, from: start)
+    }
     return .init(ranges: ranges, isNegated: isNegated)
   }
 

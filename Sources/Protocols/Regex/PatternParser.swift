@@ -53,7 +53,9 @@ struct PatternParser {
     return true
   }
 
-  func sourceText(_ range: Range<Int>) -> String { String(String.UnicodeScalarView(scalars[range])) }
+  func sourceText(_ range: Range<Int>) -> String {
+    String(String.UnicodeScalarView(scalars[range]))
+  }
 
   func makeError(_ kind: PatternError.Kind, from start: Int, to end: Int? = nil) -> PatternError {
     PatternError(kind: kind, part: sourceText(start..<(end ?? position)))

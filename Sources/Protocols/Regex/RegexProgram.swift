@@ -61,7 +61,9 @@ struct RegexProgram: Sendable {
     guard end <= Self.sizeMax else { throw TooLargeError() }
   }
 
-  private mutating func compileRepetition(_ body: RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool)
+  private mutating func compileRepetition(
+    _ body: RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool
+  )
     throws(TooLargeError)
   {
     func makeFork(again: Int, done: Int) -> Instruction {
@@ -83,7 +85,9 @@ struct RegexProgram: Sendable {
       let loops = minCount == 0 && !body.mayBeEmpty
       instructions.append(loops ? .jump(start - 1) : makeFork(again: start, done: end + 1))
     }
-    for forkIndex in optional { instructions[forkIndex] = makeFork(again: forkIndex + 1, done: end) }
+    for forkIndex in optional {
+      instructions[forkIndex] = makeFork(again: forkIndex + 1, done: end)
+    }
   }
 
   /// Appends a placeholder for an instruction whose target is not known yet, and returns its index.

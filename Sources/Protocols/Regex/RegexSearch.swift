@@ -58,7 +58,9 @@ struct RegexSearch<Captures: CaptureStorage> {
     round += 1
     while true {
       let canStart = match == nil && (offset == 0 || !program.isAnchored)
-      if canStart { followEmptyTransitions(Thread(instruction: 0, start: offset), at: offset, into: &threads) }
+      if canStart {
+        followEmptyTransitions(Thread(instruction: 0, start: offset), at: offset, into: &threads)
+      }
       guard budget >= 0, !threads.isEmpty || canStart else { return match }
       let (scalar, length) = text.scalar(at: offset)
       round += 1
@@ -71,7 +73,8 @@ struct RegexSearch<Captures: CaptureStorage> {
         if length > 0, case .consume(let set) = program.instructions[thread.instruction],
           set.contains(scalar)
         {
-          followEmptyTransitions(thread.moved(to: thread.instruction + 1), at: offset + length, into: &following)
+          followEmptyTransitions(
+            thread.moved(to: thread.instruction + 1), at: offset + length, into: &following)
         }
       }
       if length == 0 || (acceptsAnyMatch && match != nil) { return match }
@@ -83,7 +86,9 @@ struct RegexSearch<Captures: CaptureStorage> {
 
   /// Advances a thread as far as possible without consuming a character, and appends the resulting
   /// threads in priority order.
-  private mutating func followEmptyTransitions(_ thread: Thread, at offset: Int, into threads: inout [Thread]) {
+  private mutating func followEmptyTransitions(
+    _ thread: Thread, at offset: Int, into threads: inout [Thread]
+  ) {
     pending.append(thread)
     while var thread = pending.popLast() {
       let index = thread.instruction

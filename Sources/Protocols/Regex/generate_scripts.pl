@@ -18,7 +18,7 @@ print <<"END";
 // (https://www.unicode.org/license.txt).
 // swift-format-ignore-file
 
-extension Scripts {
+extension UnicodeScripts {
   /// Each script's name is followed by its ranges of scalars, in hexadecimal.
   static let text = """
 $table

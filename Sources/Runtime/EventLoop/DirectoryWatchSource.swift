@@ -83,7 +83,8 @@ public final class DirectoryWatchSource: EventSource {
   public func handleReadiness(_ readiness: Epoll.Readiness) {
     do throws(Errno) {
       let changes = try watch?.readChanges() ?? []
-      handler(changes.map { Change(directory: $0.directory.map(WatchToken.watched), name: $0.name) })
+      handler(
+        changes.map { Change(directory: $0.directory.map(WatchToken.watched), name: $0.name) })
     } catch {
       preconditionFailure("inotify: \(error)")
     }

@@ -99,11 +99,15 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func list(_ path: FilePath?) throws(DiskError) -> [String] {
-    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in try directory.list(path) }
+    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
+      try directory.list(path)
+    }
   }
 
   public func size(_ file: FilePath) throws(DiskError) -> UInt64 {
-    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in try directory.size(file) }
+    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
+      try directory.size(file)
+    }
   }
 
   public func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {

@@ -105,7 +105,8 @@ public final class MetricsRegistry: Sendable {
   public init() {}
 
   public func counter(_ name: String, help: String, labels: Labels = [:]) -> Counter {
-    guard case .counter(let counter) = findOrRegister(name, help, labels, .counter(Counter())) else {
+    guard case .counter(let counter) = findOrRegister(name, help, labels, .counter(Counter()))
+    else {
       preconditionFailure("\(name) is computed")
     }
     return counter
@@ -164,7 +165,9 @@ public final class MetricsRegistry: Sendable {
 
   /// Returns the existing metric with this name and these labels, or registers and returns `value`.
   @discardableResult
-  private func findOrRegister(_ name: String, _ help: String, _ labels: Labels, _ value: Value) -> Value {
+  private func findOrRegister(_ name: String, _ help: String, _ labels: Labels, _ value: Value)
+    -> Value
+  {
     let text = labels.map { "\($0.key)=\"\(MetricsRegistry.escapeLabelValue($0.value))\"" }
       .joined(separator: ",")
     return families.withLock { families in

@@ -457,7 +457,7 @@ public final class TCPConnection: EventSource {
 
   private func drainInput() {
     do {
-      // Safety: as in `read`.
+      // Safety: as in `readAvailableInput`.
       while let count = try unsafe socket.receive(into: loop.readBuffer), count > 0 {
         delegate?.received(unsafe Bytes(Array(loop.readBuffer[..<count])), on: self)
       }

@@ -312,7 +312,8 @@ public class Channel {
       var received = ByteBuffer()
       let hasMore: Bool
       do {
-        hasMore = try session.read(into: &received, upTo: deliversRecords ? 1 : BufferLimits.readBytes)
+        hasMore = try session.read(
+          into: &received, upTo: deliversRecords ? 1 : BufferLimits.readBytes)
       } catch {
         return fail(error)
       }

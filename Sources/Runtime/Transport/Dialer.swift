@@ -76,7 +76,9 @@ final class Dialer {
 
   private func resolveEndpoint() {
     if endpoint.socketPath != nil {
-      return loop.submitLocally { [self] in handleResolvedAddresses(.success([SocketAddress(.anyV4, port: 0)])) }
+      return loop.submitLocally { [self] in
+        handleResolvedAddresses(.success([SocketAddress(.anyV4, port: 0)]))
+      }
     }
     let isLiteral = endpoint.host == "localhost" || SocketHost(endpoint.host) != nil
     guard let workers = settings.workers, !isLiteral else {

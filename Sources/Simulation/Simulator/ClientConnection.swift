@@ -50,7 +50,8 @@ extension SimulationWorld {
   func sendItem(_ item: ClientEvent, on connection: Int) {
     let link = connections[connection]
     let arrival = max(
-      max(queue.now, link.stalledUntil) + .microseconds(50 + random.randomBelow(500)), link.lastDelivery)
+      max(queue.now, link.stalledUntil) + .microseconds(50 + random.randomBelow(500)),
+      link.lastDelivery)
     connections[connection].lastDelivery = arrival
     queue.schedule(
       .request(host: link.host, incarnation: link.incarnation, connection: connection, item),
@@ -136,7 +137,8 @@ extension SimulationWorld {
       return
     }
     let arrival = max(
-      max(queue.now, connections[connection].stalledUntil) + .microseconds(50 + random.randomBelow(500)),
+      max(queue.now, connections[connection].stalledUntil)
+        + .microseconds(50 + random.randomBelow(500)),
       connections[connection].lastArrival)
     connections[connection].lastArrival = arrival
     queue.schedule(.reply(connection: connection, reply), at: arrival)
@@ -172,7 +174,9 @@ extension SimulationWorld {
   func connectionLost(_ connection: Int) {
     guard connections[connection].isOpen else { return }
     connections[connection].isOpen = false
-    if case .client(let number) = connections[connection].owner { clients[number].handleConnectionLost(connection) }
+    if case .client(let number) = connections[connection].owner {
+      clients[number].handleConnectionLost(connection)
+    }
   }
 }
 

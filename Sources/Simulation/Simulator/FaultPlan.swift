@@ -75,7 +75,8 @@ struct FaultPlan {
     let chosen = (0..<faultKindCount).map { _ in kinds[random.randomBelow(kinds.count)] }
     faults = isFaultFree ? [] : chosen
     pauseBetweenFaults = 2_000 + random.randomBelow(8_000)
-    frameLoss = random.randomBool(Probability(3, in: 4)) || isFaultFree ? .never : Probability(1, in: 200)
+    frameLoss =
+      random.randomBool(Probability(3, in: 4)) || isFaultFree ? .never : Probability(1, in: 200)
     streamDelayRate = isFaultFree ? .never : Probability(1, in: 40)
     segmentBytes = 512 << 10
     checkpointLogBytes = (128 << 10) << random.randomBelow(4)
@@ -176,7 +177,8 @@ extension SimulationWorld {
   private func pause(_ host: SimulatedHost) {
     guard host.member != nil, !host.isPaused else { return }
     host.isPaused = true
-    queue.schedule(.unpause(host: host.number), after: .milliseconds(100 + random.randomBelow(4_000)))
+    queue.schedule(
+      .unpause(host: host.number), after: .milliseconds(100 + random.randomBelow(4_000)))
   }
 
   /// Ends the faults: starts stopped members, repairs partitions and frees full disks.

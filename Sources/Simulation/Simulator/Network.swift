@@ -36,7 +36,9 @@ extension SimulationWorld {
     links[source][target].sentCount += 1
     // Simulates drops from a full send queue. The queue of a new connection is empty, so its first
     // frames are never dropped.
-    if !isFaultFree, links[source][target].sentCount > 8, random.randomBool(plan.frameLoss) { return }
+    if !isFaultFree, links[source][target].sentCount > 8, random.randomBool(plan.frameLoss) {
+      return
+    }
     let delay = .microseconds(100 + random.randomBelow(400)) + links[source][target].extraLatency
     var arrival = max(queue.now + delay, links[source][target].lastArrival)
     if let rate = links[source][target].bytesPerSecond {
@@ -110,7 +112,9 @@ extension SimulationWorld {
       guard hosts[source].member != nil else { continue }
       links[source][target].isDisconnectPending = true
       // A reset is detected immediately, and an unresponsive host only after a while.
-      let delay = random.randomBool(Probability(3, in: 4)) ? random.randomBelow(20) : random.randomBelow(3_000)
+      let delay =
+        random.randomBool(Probability(3, in: 4))
+        ? random.randomBelow(20) : random.randomBelow(3_000)
       queue.schedule(
         .disconnected(
           host: source, peer: target, connection: links[source][target].connection),

@@ -302,7 +302,8 @@ final class SimulatedClient {
     } else if let prefix = laggingKeyPrefix, !world.isFaultFree, bytes.text.contains(prefix) {
       laggingKeyPrefix = nil
       delayMessage(bytes, at: position, milliseconds: Self.holdMillisecondsMax)
-    } else if options.streamsLag, !world.isFaultFree, random.randomBool(world.plan.streamDelayRate) {
+    } else if options.streamsLag, !world.isFaultFree, random.randomBool(world.plan.streamDelayRate)
+    {
       let longest = [200, 200, 4_000, Self.holdMillisecondsMax][random.randomBelow(4)]
       delayMessage(bytes, at: position, milliseconds: 1 + random.randomBelow(longest))
     } else {

@@ -254,7 +254,8 @@ final class SimulatedDisk: Disk {
       let moved = try inode(source)
       if directory(of: source) == directory(of: target) {
         // A single journal transaction, so the rename is atomic.
-        directories[directory(of: source)]?.applyChange(.move(name(of: source), to: name(of: target)))
+        directories[directory(of: source)]?.applyChange(
+          .move(name(of: source), to: name(of: target)))
       } else {
         directories[directory(of: source)]?.applyChange(.remove(name(of: source)))
         directories[directory(of: target)]?.applyChange(.set(name(of: target), moved))

@@ -94,7 +94,9 @@ extension SimulationWorld {
     host.isDiskBusy = false
     host.isResumeScheduled = false
     host.effectsBeforeCrash = nil
-    if changesKeys { host.configuration.encryption = SimulatedEncryptionKey.randomEncryption(&random) }
+    if changesKeys {
+      host.configuration.encryption = SimulatedEncryptionKey.randomEncryption(&random)
+    }
     if !isFaultFree, random.randomBool(Probability(1, in: changesKeys ? 3 : 10)) {
       host.disk.operationsBeforeCrash = random.randomBelow(changesKeys ? 40 : 8)
     }
@@ -274,7 +276,9 @@ extension SimulationWorld {
     case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged:
       break
     case .segmentReceived(let segment, let file):
-      if let mapping = host.disk.memoryMap(file) { host.member?.mapReceivedSegment(segment, to: mapping) }
+      if let mapping = host.disk.memoryMap(file) {
+        host.member?.mapReceivedSegment(segment, to: mapping)
+      }
     case .stallChanged(let stall):
       guard stall == .ownDisk else { return }
       // A real member rejects its clients' calls, and they switch to another member.
@@ -295,7 +299,9 @@ extension SimulationWorld {
   private func mapSegments(of host: SimulatedHost) {
     guard let segments = host.member?.mappableSegments else { return }
     for (segment, file) in segments {
-      if let mapping = host.disk.memoryMap(file) { _ = host.member?.mapSegment(segment, to: mapping) }
+      if let mapping = host.disk.memoryMap(file) {
+        _ = host.member?.mapSegment(segment, to: mapping)
+      }
     }
   }
 
@@ -334,7 +340,9 @@ extension SimulationWorld {
     switch operation {
     case .sync, .syncDirectory:
       delay = .microseconds(200 + random.randomBelow(2_000))
-      if random.randomBool(Probability(1, in: 200)) { delay = .milliseconds(20 + random.randomBelow(100)) }
+      if random.randomBool(Probability(1, in: 200)) {
+        delay = .milliseconds(20 + random.randomBelow(100))
+      }
       delay += host.syncDelay
       if case .sync(let file) = operation, file.directory == host.configuration.wal.directory {
         delay += host.logSyncDelay

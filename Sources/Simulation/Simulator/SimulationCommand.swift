@@ -140,7 +140,9 @@ public struct SimulationCommand: Sendable {
   }
 
   private func printSummary(_ histories: [StoreSimulation.Counters]) {
-    func sum(_ counter: (StoreSimulation.Counters) -> Int) -> Int { histories.map(counter).reduce(0, +) }
+    func sum(_ counter: (StoreSimulation.Counters) -> Int) -> Int {
+      histories.map(counter).reduce(0, +)
+    }
     printLine(
       "store: \(sum(\.responses)) responses, \(sum(\.crashes)) crashes, \(sum(\.replacements)) "
         + "members replaced (\(sum(\.rollbacks)) rolled back), \(sum(\.snapshots)) snapshots "

@@ -25,7 +25,8 @@ extension SimulationWorld {
       guard let lease = knownLeases.first else { return .range(RangeRequest(key: key)) }
       return .leaseTimeToLive(LeaseTimeToLiveRequest(id: lease, keys: true))
     default:
-      return .compact(CompactionRequest(revision: max(1, knownRevision - Int64(random.randomBelow(30)))))
+      return .compact(
+        CompactionRequest(revision: max(1, knownRevision - Int64(random.randomBelow(30)))))
     }
   }
 
@@ -39,7 +40,8 @@ extension SimulationWorld {
 
   private func nextUniqueValue(_ random: inout PRNG) -> Bytes {
     nextValue += 1
-    let filler = random.randomBool(Probability(1, in: 10)) ? random.randomBelow(1_500) : random.randomBelow(40)
+    let filler =
+      random.randomBool(Probability(1, in: 10)) ? random.randomBelow(1_500) : random.randomBelow(40)
     return Bytes("v\(nextValue)" + String(repeating: ".", count: filler))
   }
 
@@ -60,7 +62,8 @@ extension SimulationWorld {
   }
 
   private func nextRange(_ random: inout PRNG) -> RangeRequest {
-    var range = RangeRequest(key: "k", rangeEnd: "m", serializable: random.randomBool(Probability(1, in: 4)))
+    var range = RangeRequest(
+      key: "k", rangeEnd: "m", serializable: random.randomBool(Probability(1, in: 4)))
     switch random.randomBelow(4) {
     case 0: range.limit = 1 + Int64(random.randomBelow(4))
     case 1: range.keysOnly = true

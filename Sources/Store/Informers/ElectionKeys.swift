@@ -37,15 +37,16 @@ public struct ElectionKeys: Sendable {
   /// no key under the prefix is older.
   public func leadershipCompares(lease: Int64, created: Int64) -> [Compare] {
     [
-      Compare(target: .create, key: candidateKey(lease: lease), targetUnion: .createRevision(created)),
+      Compare(
+        target: .create, key: candidateKey(lease: lease), targetUnion: .createRevision(created)),
       Compare(
         result: .greater, target: .create, key: prefix, rangeEnd: KeyRanges.end(ofPrefix: prefix),
         targetUnion: .createRevision(created - 1)),
     ]
   }
 
-  /// The failure branch of a transaction that is guarded by `fence`. It reads the candidate keys,
-  /// to distinguish lost leadership from a write conflict.
+  /// The failure branch of a transaction that is guarded by `leadershipCompares`. It reads the
+  /// candidate keys, to distinguish lost leadership from a write conflict.
   public var readCandidates: RequestOp {
     var request = RangeRequest(prefix: prefix)
     request.keysOnly = true

@@ -62,7 +62,8 @@ public struct SessionLease: Sendable {
 
   /// Handles a keep-alive response, and returns false if the lease has expired. `remaining` is nil
   /// if the request failed; it is then retried soon.
-  public mutating func handleKeepAlive(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool {
+  public mutating func handleKeepAlive(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool
+  {
     guard case .renewing(id, let sentAt) = phase else { return true }
     switch remaining {
     case nil:

@@ -97,7 +97,8 @@ extension KVCommand {
         switch flags {
         case .anonymous, .certificate: nil
         case .certificateUser: .certificate
-        case .token: .token(name: try reader.readLengthPrefixedBytes(), revision: try reader.readVarint())
+        case .token:
+          .token(name: try reader.readLengthPrefixedBytes(), revision: try reader.readVarint())
         case .invalidToken: .invalidToken
         }
       identity = ClientIdentity(commonName: name, organizations: organizations, user: user)

@@ -13,7 +13,7 @@ extension KeySpace {
     swap(&writer.buffer, &buffer)
   }
 
-  /// Writes a RangeResponse. The request was checked by `RequestCheck.range`.
+  /// Writes a RangeResponse. The request was checked by `RequestValidator.decodeValidRange`.
   public func writeRangeResponse(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -25,7 +25,8 @@ extension KeySpace {
     }
   }
 
-  /// Writes the TxnResponse of a Txn that only reads. It was checked by `RequestCheck.transaction`.
+  /// Writes the TxnResponse of a Txn that only reads. It was checked by
+  /// `RequestValidator.transaction`.
   public func writeReadOnlyTxnResponse(
     _ request: TxnRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer

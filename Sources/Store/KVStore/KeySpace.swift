@@ -176,7 +176,9 @@ extension KeySpace {
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: PutRequest = try RequestValidator.decode(command.body)
-    if let permissions = try permissions(command.identity) { try checkPermission(request, permissions) }
+    if let permissions = try permissions(command.identity) {
+      try checkPermission(request, permissions)
+    }
     try rejectIfCorruptAlarm()
     try rejectIfNoSpaceAlarm()
     try RequestValidator.validate(request)
@@ -201,7 +203,9 @@ extension KeySpace {
 
   private func startDeletion(_ command: KVCommand) throws(KVError) -> RangeDeletion {
     let request: DeleteRangeRequest = try RequestValidator.decode(command.body)
-    if let permissions = try permissions(command.identity) { try checkPermission(request, permissions) }
+    if let permissions = try permissions(command.identity) {
+      try checkPermission(request, permissions)
+    }
     try rejectIfCorruptAlarm()
     try RequestValidator.validate(request)
     return RangeDeletion(request, in: startWrite(command))
@@ -211,7 +215,9 @@ extension KeySpace {
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: TxnRequest = try RequestValidator.decode(command.body)
-    if let permissions = try permissions(command.identity) { try checkPermission(request, permissions) }
+    if let permissions = try permissions(command.identity) {
+      try checkPermission(request, permissions)
+    }
     try rejectIfCorruptAlarm()
     if request.mayPut { try rejectIfNoSpaceAlarm() }
     let path = selectBranches(request)

@@ -20,7 +20,9 @@ extension ContextReconciler {
   /// It throws if the options are invalid or the store denies access, and retries other errors.
   /// With `runsOnce`, it also throws if a key was not reconciled.
   public func run(_ options: ReconcilerOptions, on store: Store) async throws(Store.Failure) {
-    let result = await store.runUntilClosed { await runReturningFailure(ofRunning: options, on: store) }
+    let result = await store.runUntilClosed {
+      await runReturningFailure(ofRunning: options, on: store)
+    }
     if let failure = result { throw failure }
   }
 

@@ -94,7 +94,8 @@ package enum ReconcileCommand {
         throw Store.Failure(.invalidOptions, "unexpected argument \(values.operands[0])" + advice)
       }
       let (loop, options) = (try EventLoop(), try parseOptions(values))
-      try runReconciler(values, options, loop: loop, runner: try makeRunner(values.operands, options, loop))
+      try runReconciler(
+        values, options, loop: loop, runner: try makeRunner(values.operands, options, loop))
       return 0
     } catch {
       let message = (error as? CommandFailure)?.text ?? "Error: \(error)\n"
@@ -112,7 +113,8 @@ package enum ReconcileCommand {
     // Usage errors are reported before the search for a store, which may take a second.
     _ = try options.validatedConfiguration()
     let store = try values.clientConfiguration()
-    let missing = values.isGiven("endpoints") ? nil : LocalStoreFinder.missingStoreWarning(on: .process)
+    let missing =
+      values.isGiven("endpoints") ? nil : LocalStoreFinder.missingStoreWarning(on: .process)
     if let notice = store.notice ?? missing {
       try? StandardStream.error.write(Bytes(notice + "\n"))
     }

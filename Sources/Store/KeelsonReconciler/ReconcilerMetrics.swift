@@ -34,18 +34,26 @@ struct ReconcilerMetrics {
     registerGauge("skipped_keys", "Keys that are skipped because their names are invalid.") {
       $0.skippedKeys
     }
-    registerGauge("foreign_keys", "Keys under the --actual prefix that this reconciler did not write.") {
+    registerGauge(
+      "foreign_keys", "Keys under the --actual prefix that this reconciler did not write."
+    ) {
       $0.foreignKeys
     }
     let runs = "Completed reconcile runs, by result."
     registerCounter("runs_total", runs, ["result": "success"]) { $0.successfulRuns }
     registerCounter("runs_total", runs, ["result": "failure"]) { $0.failedRuns }
     registerCounter("runs_total", runs, ["result": "timeout"]) { $0.timedOutRuns }
-    registerCounter("writes_total", "Puts and deletes of keys under the --actual prefix.") { $0.writes }
-    registerCounter("conflicts_total", "Writes rejected because a key had changed.") { $0.conflicts }
+    registerCounter("writes_total", "Puts and deletes of keys under the --actual prefix.") {
+      $0.writes
+    }
+    registerCounter("conflicts_total", "Writes rejected because a key had changed.") {
+      $0.conflicts
+    }
     registerCounter("fenced_writes_total", "Writes rejected after a loss of leadership.") {
       $0.fencedWrites
     }
-    registerCounter("lists_total", "Number of times that all keys under a prefix were listed.") { $0.lists }
+    registerCounter("lists_total", "Number of times that all keys under a prefix were listed.") {
+      $0.lists
+    }
   }
 }

@@ -58,7 +58,8 @@ public struct ReconcilerOptions: Sendable {
     }
     let keys: ReconcilerPrefixes
     do {
-      keys = try ReconcilerPrefixes(desired: desired, actual: actual, isBatch: isBatch, host: hostName)
+      keys = try ReconcilerPrefixes(
+        desired: desired, actual: actual, isBatch: isBatch, host: hostName)
     } catch {
       throw Store.Failure(.invalidOptions, error.description)
     }

@@ -47,7 +47,9 @@ final class ReconcilerProcess {
     host.enqueue(.tick)
   }
 
-  private static func makeLogger(_ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void)
+  private static func makeLogger(
+    _ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void
+  )
     -> Logger
   {
     Logger("reconcile") { level, message, fields in
@@ -126,7 +128,8 @@ extension Store.Failure {
           + "state under the prefix \(state.text)")
     case .boundToOtherPrefix(let binding, let key):
       let parts = binding.array.split(separator: 0).map { Bytes(Array($0)) }
-      let flags = parts.prefix(1).map { GoStringFormatting.quoted($0) } + parts.dropFirst().map(\.text)
+      let flags =
+        parts.prefix(1).map { GoStringFormatting.quoted($0) } + parts.dropFirst().map(\.text)
       self.init(
         .invalidOptions,
         "this --actual prefix is already used with --desired \(flags.joined(separator: " ")): to "

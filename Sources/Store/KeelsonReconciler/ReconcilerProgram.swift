@@ -15,7 +15,9 @@ struct ReconcilerProgram {
       throw Store.Failure(.invalidOptions, "no program specified: add -- PROGRAM after the flags")
     }
     let searchPath = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
-    guard let path = Process.findExecutable(name, path: searchPath), let file = try? Files.status(path) else {
+    guard let path = Process.findExecutable(name, path: searchPath),
+      let file = try? Files.status(path)
+    else {
       throw Store.Failure(.invalidOptions, "program not found: \(name)")
     }
     guard file.kind == .file, file.mode & 0o111 != 0 else {

@@ -34,7 +34,8 @@ extension PrefixReconciler {
   }
 
   mutating func handle(_ delivery: StoreWatchDelivery, of watch: StoreWatchID) {
-    guard let source = WatchedPrefix.allCases.first(where: { caches[$0]?.informer.watch == watch }) else {
+    guard let source = WatchedPrefix.allCases.first(where: { caches[$0]?.informer.watch == watch })
+    else {
       return
     }
     updateInformer(source) { $0.handle(delivery, now: $1, random: &$2) }
@@ -60,7 +61,8 @@ extension PrefixReconciler {
       changes = cache.replace(with: list)
       let watch = StoreWatchID(nextID())
       emit(.store(.watch(watch, cache.informer.startWatch(watch))))
-    case .changed(let events): changes = events.compactMap { cache.applyWatchEvent($0.key, $0.value) }
+    case .changed(let events):
+      changes = events.compactMap { cache.applyWatchEvent($0.key, $0.value) }
     case .requestProgress(let watch): emit(.store(.requestProgress(watch)))
     case .pause(let status):
       rejection = status
@@ -87,7 +89,8 @@ extension PrefixReconciler {
     }
     guard leadership == .active else { return }
     switch source {
-    case .desired: if configuration.keys.isBatch { debounceBatch() } else { handleDesiredKeyChange(key) }
+    case .desired:
+      if configuration.keys.isBatch { debounceBatch() } else { handleDesiredKeyChange(key) }
     case .actual:
       let written = ownWrites.removeValue(forKey: key)
       guard written == nil || written != change.entry?.value else { return }
@@ -132,7 +135,8 @@ extension PrefixReconciler {
       let desired = desiredEntry(key)?.modRevision
       if record.error != nil { failingKeys[key] = record.errorRevision }
       // The markers of earlier releases have no revision.
-      let observed = record.revision > 0 ? record.revision : cachedEntry(key, in: .actual)?.modRevision
+      let observed =
+        record.revision > 0 ? record.revision : cachedEntry(key, in: .actual)?.modRevision
       if let desired, let observed, desired <= observed, record.error == nil {
         backlog.append(key)
       } else {

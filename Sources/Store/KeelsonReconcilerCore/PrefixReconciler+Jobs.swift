@@ -121,7 +121,8 @@ extension PrefixReconciler {
     if marker == nil, !configuration.adoptsKeys {
       compares.append(unchangedComparison(key, in: .actual, since: 0))
     }
-    sendTransaction(key, job, if: compares, [putRequest(marker?.value ?? Bytes(), at: key, in: .markers)])
+    sendTransaction(
+      key, job, if: compares, [putRequest(marker?.value ?? Bytes(), at: key, in: .markers)])
   }
 
   mutating func startRun(_ key: Bytes) {

@@ -12,7 +12,8 @@ extension PrefixReconciler {
 
   /// Stores an output with the revision that it belongs to, even if the desired key has changed
   /// since. Otherwise a key that changes faster than its program runs would never get a result.
-  mutating func storeOutput(_ output: Bytes, of key: Bytes, _ job: KeyJob, runAgainAt due: Instant?) {
+  mutating func storeOutput(_ output: Bytes, of key: Bytes, _ job: KeyJob, runAgainAt due: Instant?)
+  {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
     jobs[key]?.recordedResult = nil
@@ -36,7 +37,8 @@ extension PrefixReconciler {
     }
     jobs[key]?.phase = .writing(outcome)
     sendTransaction(
-      key, job, if: [unchangedComparison(key, in: .actual, since: actual?.modRevision ?? 0)], operations)
+      key, job, if: [unchangedComparison(key, in: .actual, since: actual?.modRevision ?? 0)],
+      operations)
   }
 
   mutating func store(error: String, of key: Bytes, _ job: KeyJob) {
@@ -55,7 +57,9 @@ extension PrefixReconciler {
     uncertainMarkers.insert(key)
     sendTransaction(
       key, job, if: [],
-      [WatchedPrefix.markers, .actual].map { .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0))) })
+      [WatchedPrefix.markers, .actual].map {
+        .deleteRange(DeleteRangeRequest(key: fullKey(key, in: $0)))
+      })
   }
 
   // MARK: - Transactions
@@ -133,7 +137,8 @@ extension PrefixReconciler {
   }
 
   /// A compare of the key's modification revision, which is 0 for a missing key.
-  func unchangedComparison(_ key: Bytes, in source: WatchedPrefix, since revision: Int64) -> Compare {
+  func unchangedComparison(_ key: Bytes, in source: WatchedPrefix, since revision: Int64) -> Compare
+  {
     Compare(target: .mod, key: fullKey(key, in: source), targetUnion: .modRevision(revision))
   }
 }

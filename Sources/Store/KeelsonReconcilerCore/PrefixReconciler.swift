@@ -186,7 +186,9 @@ public struct PrefixReconciler: Core {
 
   var isRunning: Bool { phase == .running }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     guard phase != .stopped else { return }
     now = moment.instant
     // Check the lease first, because leadership may have been lost while the process was suspended
@@ -266,7 +268,8 @@ public struct PrefixReconciler: Core {
   }
 
   /// Stops if the store denied access. A replica that cannot work must not remain the leader.
-  mutating func stopIfDenied(_ status: EtcdStatus?, to action: FatalFailure.Access, _ prefix: Bytes) {
+  mutating func stopIfDenied(_ status: EtcdStatus?, to action: FatalFailure.Access, _ prefix: Bytes)
+  {
     if let status, status == .userNameEmpty || status == .authenticationFailed {
       return stop(error: .notAuthenticated(status))
     }

@@ -25,7 +25,8 @@ extension Store {
   ) async throws -> Value {
     try await runUntilClosed { [self] () async -> Result<Value, any Error> in
       do {
-        return .success(try await runHoldingLock(name, Bytes(value), leaseSeconds: leaseSeconds, body))
+        return .success(
+          try await runHoldingLock(name, Bytes(value), leaseSeconds: leaseSeconds, body))
       } catch {
         return .failure(error)
       }

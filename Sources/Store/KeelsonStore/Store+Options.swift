@@ -15,7 +15,8 @@ extension Store.Options {
     ]
     do {
       let arguments = settings.compactMap { name, value in value.map { "--\(name)=\($0)" } }
-      return try flags.parse(arguments, environment: flags.connectionVariables).clientConfiguration()
+      return try flags.parse(arguments, environment: flags.connectionVariables)
+        .clientConfiguration()
     } catch {
       throw Store.Failure(.invalidOptions, (error as? CommandFailure)?.message ?? "\(error)")
     }

@@ -127,7 +127,8 @@ public final class Store: Sendable {
   /// Deletes the key and returns whether it existed.
   @discardableResult
   public func delete(_ key: String) async throws(Failure) -> Bool {
-    try await performRequest { try await $0.deleteRange(DeleteRangeRequest(key: Bytes(key))) }.deleted > 0
+    try await performRequest { try await $0.deleteRange(DeleteRangeRequest(key: Bytes(key))) }
+      .deleted > 0
   }
 
   /// Applies all operations atomically if all conditions hold. Returns the store's revision

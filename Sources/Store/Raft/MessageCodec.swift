@@ -158,7 +158,8 @@ public enum MessageCodec {
     case .heartbeatResponse: return .heartbeatResponse(read: try reader.readBoundedVarint())
     case .snapshot:
       let last = try reader.readEntryID()
-      guard let configuration = ClusterConfiguration(decoding: try reader.readLengthPrefixedBytes()) else {
+      guard let configuration = ClusterConfiguration(decoding: try reader.readLengthPrefixedBytes())
+      else {
         throw .invalidConfiguration
       }
       return .snapshot(SnapshotMetadata(last: last, configuration: configuration))
@@ -225,7 +226,9 @@ public enum MessageCodec {
       do { return try reader.readPrefixed() } catch { throw .reader(error) }
     }
 
-    mutating func readIndex() throws(MessageCodecError) -> LogIndex { LogIndex(try readBoundedVarint()) }
+    mutating func readIndex() throws(MessageCodecError) -> LogIndex {
+      LogIndex(try readBoundedVarint())
+    }
 
     mutating func readEntryID() throws(MessageCodecError) -> EntryID {
       EntryID(term: Term(try readBoundedVarint()), index: try readIndex())

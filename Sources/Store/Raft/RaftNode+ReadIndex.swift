@@ -69,7 +69,9 @@ extension RaftNode {
     let leaderState = leadership
     let confirmedRound = Quorum.committedIndex(of: log.configuration) { voter in
       if voter == id { return LogIndex(leaderState.readRounds.newest) }
-      return leaderState.progressIndex(of: voter).map { LogIndex(leaderState.progress[$0].readRound) }
+      return leaderState.progressIndex(of: voter).map {
+        LogIndex(leaderState.progress[$0].readRound)
+      }
         ?? .zero
     }
     var didConfirm = false

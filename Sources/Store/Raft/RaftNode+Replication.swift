@@ -147,7 +147,8 @@ extension RaftNode {
     at peerIndex: Int, rejected: LogIndex, hint: EntryID, into effects: inout [RaftEffect]
   ) {
     let possibleMatch = log.conflictHint(index: hint.index, term: hint.term)
-    guard leadership.progress[peerIndex].handleRejected(at: rejected, hint: possibleMatch.index) else {
+    guard leadership.progress[peerIndex].handleRejected(at: rejected, hint: possibleMatch.index)
+    else {
       return
     }
     replicate(to: peerIndex, into: &effects)

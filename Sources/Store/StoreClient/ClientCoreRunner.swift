@@ -82,7 +82,9 @@ final class ClientCoreRunner {
         let connection = try connection(to: endpoint)
         streams[stream] = connection.openStream(method, firstMessage, token: host.core.token) {
           [weak self, weak connection] event in
-          if case .ended(let failure?) = event { self?.handleConnectionFailure(connection, failure) }
+          if case .ended(let failure?) = event {
+            self?.handleConnectionFailure(connection, failure)
+          }
           self?.handle(event, on: stream)
         }
       } catch {
@@ -107,7 +109,9 @@ final class ClientCoreRunner {
   }
 
   /// Stops using a failed connection for new calls. Calls in progress may still complete on it.
-  private func handleConnectionFailure(_ connection: (any MemberConnection)?, _ failure: CallFailure) {
+  private func handleConnectionFailure(
+    _ connection: (any MemberConnection)?, _ failure: CallFailure
+  ) {
     outages?.recordFailure(failure, at: loop.now)
     guard failure.requiresFailover, let connection else { return }
     if currentConnection?.connection === connection { currentConnection = nil }

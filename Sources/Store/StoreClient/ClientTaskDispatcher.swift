@@ -35,7 +35,8 @@ final class ClientTaskDispatcher {
 
   // MARK: - Producers
 
-  func makeInboxProducer(of id: StoreCallID, _ request: UnaryRequest) -> ResultQueue<Bytes>.Producer {
+  func makeInboxProducer(of id: StoreCallID, _ request: UnaryRequest) -> ResultQueue<Bytes>.Producer
+  {
     ResultQueue.Producer(
       start: { [self] inbox in
         calls[id] = inbox
@@ -61,7 +62,9 @@ final class ClientTaskDispatcher {
       })
   }
 
-  func makeInboxProducer(of id: StoreWatchID, _ request: WatchCreateRequest) -> ResultQueue<WatchBatch>.Producer {
+  func makeInboxProducer(of id: StoreWatchID, _ request: WatchCreateRequest)
+    -> ResultQueue<WatchBatch>.Producer
+  {
     ResultQueue.Producer(
       start: { [self] inbox in
         watches[id] = inbox
@@ -93,7 +96,8 @@ final class ClientTaskDispatcher {
   }
 
   private func deliverRenewal(
-    _ id: StoreCallID, _ inbox: ResultQueue<LeaseKeepAliveResponse>, _ result: Result<Bytes, StoreError>
+    _ id: StoreCallID, _ inbox: ResultQueue<LeaseKeepAliveResponse>,
+    _ result: Result<Bytes, StoreError>
   ) {
     do throws(StoreError) {
       let response = try result.get()

@@ -105,7 +105,8 @@ public final class StoreClient: Sendable {
       throw .status(EtcdStatus(code: 8, text: text))
     }
     let id = StoreCallID(nextID())
-    let inbox = ResultQueue<Bytes>(on: loop) { [dispatcher] in dispatcher.value.makeInboxProducer(of: id, request)
+    let inbox = ResultQueue<Bytes>(on: loop) { [dispatcher] in
+      dispatcher.value.makeInboxProducer(of: id, request)
     }
     return try await inbox.next()
   }

@@ -47,7 +47,9 @@ extension ClientCore {
 
   /// Decides whether a request that failed with `status` is sent again with a new token. The
   /// member has not applied such a request, so writes are safe to repeat too.
-  mutating func shouldRetryWithNewToken(after status: EtcdStatus, _ use: inout AuthTokenUsage) -> Bool {
+  mutating func shouldRetryWithNewToken(after status: EtcdStatus, _ use: inout AuthTokenUsage)
+    -> Bool
+  {
     guard configuration.login != nil, use.rejections < Self.rejectionsMax,
       [.invalidAuthToken, .authRevisionOld, .userNameEmpty].contains(status)
     else { return false }

@@ -108,7 +108,8 @@ extension ClientCore {
     emit(.report(.responded(id, call.request.method, result)))
   }
 
-  private mutating func handleFailure(_ stream: StreamID, _ id: StoreCallID, _ failure: CallFailure) {
+  private mutating func handleFailure(_ stream: StreamID, _ id: StoreCallID, _ failure: CallFailure)
+  {
     guard var call = calls[id] else { return }
     if failure == .deadline {
       timedOutEndpoint = call.endpointCounter % configuration.endpointCount

@@ -132,7 +132,9 @@ public struct ClientCore: Core {
 
   // MARK: - Steps
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     now = moment.instant
     swap(&effects, &pendingEffects)
     for event in events { handle(event) }

@@ -40,7 +40,8 @@ struct WatchCursor: Hashable, Sendable {
 }
 
 extension WatchCursor.WatchAction {
-  fileprivate static func forCanceledResponse(_ response: WatchResponse) -> WatchCursor.WatchAction {
+  fileprivate static func forCanceledResponse(_ response: WatchResponse) -> WatchCursor.WatchAction
+  {
     if response.compactRevision > 0 { return .fail(.compacted(oldest: response.compactRevision)) }
     let knownStatuses: [EtcdStatus] = [
       .permissionDenied, .invalidAuthToken, .userNameEmpty, .authRevisionOld, .futureRevision,

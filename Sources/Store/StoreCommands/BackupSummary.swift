@@ -14,7 +14,10 @@ public struct BackupSummary: Sendable {
   /// Returns the summary in `format`, which is the value of `--write-out`.
   public func text(format: String) throws(CommandFailure) -> String {
     let (revision, keys, bytes) = numbers
-    let cells = [GoStringFormatting.hex(UInt64(hash)), "\(revision)", "\(keys)", GoStringFormatting.humanReadableSize(bytes)]
+    let cells = [
+      GoStringFormatting.hex(UInt64(hash)), "\(revision)", "\(keys)",
+      GoStringFormatting.humanReadableSize(bytes),
+    ]
     switch try OutputFormat(parsing: format) {
     case .simple: return cells.joined(separator: ", ") + "\n"
     case .json:

@@ -1,7 +1,7 @@
 public import Base
 public import StoreClient
 
-/// The settings of a store client: from flags, the environment, and `LocalStore`.
+/// The settings of a store client: from flags, the environment, and `LocalStoreFinder`.
 public struct ClientConfiguration: Hashable, Sendable {
   public var endpoints: [String]
   public var credentials: StoreCredentials
@@ -46,7 +46,8 @@ public struct ClientConfiguration: Hashable, Sendable {
   /// Creates the configuration from flags. Endpoints and certificates that the flags do not specify
   /// are looked up on `host`. If `discovered` is set, it replaces `--endpoints`.
   public init(
-    _ values: FlagValues, discovered: [String]? = nil, host: LocalStoreFinder.HostEnvironment = .process
+    _ values: FlagValues, discovered: [String]? = nil,
+    host: LocalStoreFinder.HostEnvironment = .process
   ) throws(CommandFailure) {
     // Accept spaces as separators too, because users often write them in lists.
     endpoints =

@@ -86,7 +86,8 @@ extension StoreCommand {
   }
 
   static let defragment = StoreCommand(
-    "defrag", summary: "Release the disk space that compaction has freed.", flags: declareClusterFlag
+    "defrag", summary: "Release the disk space that compaction has freed.",
+    flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
     let (responses, failures) = try await session.callEachEndpoint(values) {
       (client) async throws(StoreError) in try await client.defragment()
@@ -179,7 +180,8 @@ extension CommandSession {
     answers: [EndpointResponse<Response>], failures: [(endpoint: String, error: StoreError)]
   ) {
     let endpoints = try await endpoints(values)
-    let results = await mapConcurrently(endpoints) { endpoint in await callEndpoint(endpoint, body) }
+    let results = await mapConcurrently(endpoints) { endpoint in await callEndpoint(endpoint, body)
+    }
     var responses: [EndpointResponse<Response>] = []
     var failures: [(endpoint: String, error: StoreError)] = []
     for (endpoint, result) in zip(endpoints, results) {
@@ -195,7 +197,8 @@ extension CommandSession {
   /// Returns the status of every endpoint that responds. Fails only if none does.
   func fetchEndpointStatuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
     let results = await mapConcurrently(configuration.endpoints) { endpoint in
-      await callEndpoint(endpoint) { (client) async throws(StoreError) in try await client.status() }
+      await callEndpoint(endpoint) { (client) async throws(StoreError) in try await client.status()
+      }
     }
     var responses: [EndpointResponse<StatusResponse>] = []
     var failure = StoreError.timedOut(cause: nil)

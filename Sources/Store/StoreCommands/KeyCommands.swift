@@ -64,7 +64,9 @@ extension StoreCommand {
     try session.rejectTableFormat()
     if values.operands.count == 2, !values.boolean("range") {
       // `del a b` is easily mistaken for deleting two keys.
-      let (first, end) = (GoStringFormatting.quoted(request.key), GoStringFormatting.quoted(request.rangeEnd))
+      let (first, end) = (
+        GoStringFormatting.quoted(request.key), GoStringFormatting.quoted(request.rangeEnd)
+      )
       session.console.writeError(
         Bytes(
           "Warning: all keys from \(first) up to \(end) will be deleted in 2 seconds. "

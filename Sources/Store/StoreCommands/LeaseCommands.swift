@@ -14,7 +14,8 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "lease grant command needs TTL argument")
     }
     guard let ttl = Int64(text) else {
-      throw CommandFailure(.badArguments, "bad TTL (\(GoStringFormatting.parseIntErrorMessage(text)))")
+      throw CommandFailure(
+        .badArguments, "bad TTL (\(GoStringFormatting.parseIntErrorMessage(text)))")
     }
     try session.checkLeaseOutputFormat()
     let response = try await session.callWrappingError(prefix: "failed to grant lease") {
@@ -124,7 +125,8 @@ extension CommandSession {
     do throws(StoreError) {
       for try await response in try startKeepAlive(for: id) {
         do throws(CommandFailure) {
-          try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
+          try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out)
+          }
         } catch {
           console.writeError(Bytes(error.text))
         }

@@ -106,7 +106,9 @@ extension StoreCommand {
       try await client.moveLeader(to: transferee)
     }
     if case .failure(let error) = result { throw CommandFailure(error) }
-    let (old, new) = (GoStringFormatting.hex(leader.response.leader), GoStringFormatting.hex(transferee))
+    let (old, new) = (
+      GoStringFormatting.hex(leader.response.leader), GoStringFormatting.hex(transferee)
+    )
     session.console.write(Bytes("Leadership transferred from \(old) to \(new)\n"))
   }
 
@@ -135,7 +137,9 @@ extension StoreCommand {
 
 extension CommandSession {
   fileprivate func listMembers() async throws(CommandFailure) -> [Member] {
-    try await withClient { (client) async throws(StoreError) in try await client.memberList().members }
+    try await withClient { (client) async throws(StoreError) in
+      try await client.memberList().members
+    }
   }
 
   fileprivate func findMember(_ reference: String) async throws(CommandFailure) -> Member {

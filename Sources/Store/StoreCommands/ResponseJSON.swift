@@ -208,7 +208,8 @@ extension MemberListResponse {
     header.add("member_id", .string(GoStringFormatting.hex(self.header?.memberID ?? 0)))
     header.add("raft_term", nonzero: self.header?.raftTerm ?? 0)
     list.add("header", header.value)
-    list.add("members", nonempty: members.map { $0.goJSON(id: .string(GoStringFormatting.hex($0.id))) })
+    list.add(
+      "members", nonempty: members.map { $0.goJSON(id: .string(GoStringFormatting.hex($0.id))) })
     return list.value
   }
 

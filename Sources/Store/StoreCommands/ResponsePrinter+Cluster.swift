@@ -65,8 +65,12 @@ extension ResponsePrinter {
     for member in response.members {
       renderField("ID", member.id, into: &out)
       renderField("Name", GoStringFormatting.quoted(member.name), into: &out)
-      for url in member.peerURLs { renderField("PeerURL", GoStringFormatting.quoted(url), into: &out) }
-      for url in member.clientURLs { renderField("ClientURL", GoStringFormatting.quoted(url), into: &out) }
+      for url in member.peerURLs {
+        renderField("PeerURL", GoStringFormatting.quoted(url), into: &out)
+      }
+      for url in member.clientURLs {
+        renderField("ClientURL", GoStringFormatting.quoted(url), into: &out)
+      }
       renderField("IsLearner", member.isLearner, into: &out)
       out.writeLine("")
     }
@@ -99,7 +103,8 @@ extension ResponsePrinter {
     let status = result.response
     let member = status.header?.memberID ?? 0
     return [
-      result.endpoint, GoStringFormatting.hex(member), status.version, GoStringFormatting.humanReadableSize(status.dbSize),
+      result.endpoint, GoStringFormatting.hex(member), status.version,
+      GoStringFormatting.humanReadableSize(status.dbSize),
       "\(status.leader == member)", "\(status.isLearner)", "\(status.raftTerm)",
       "\(status.raftIndex)", "\(status.raftAppliedIndex)", status.errors.joined(separator: ", "),
     ]

@@ -61,7 +61,9 @@ extension ResponsePrinter {
     renderField("\(prefix)Lease", kv.lease, into: &out)
   }
 
-  func renderField(_ name: String, _ value: some CustomStringConvertible, into out: inout ByteBuffer) {
+  func renderField(
+    _ name: String, _ value: some CustomStringConvertible, into out: inout ByteBuffer
+  ) {
     out.writeLine("\"\(name)\" : \(value)")
   }
 }

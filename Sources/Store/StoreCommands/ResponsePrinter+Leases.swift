@@ -6,7 +6,8 @@ extension ResponsePrinter {
   func render(_ response: LeaseGrantResponse, into out: inout ByteBuffer) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      out.writeLine("lease \(GoStringFormatting.paddedHex(response.id)) granted with TTL(\(response.ttl)s)")
+      out.writeLine(
+        "lease \(GoStringFormatting.paddedHex(response.id)) granted with TTL(\(response.ttl)s)")
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)
@@ -82,7 +83,8 @@ extension ResponsePrinter {
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      out.writeLine("lease \(GoStringFormatting.paddedHex(response.id)) keepalived with TTL(\(response.ttl))")
+      out.writeLine(
+        "lease \(GoStringFormatting.paddedHex(response.id)) keepalived with TTL(\(response.ttl))")
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)

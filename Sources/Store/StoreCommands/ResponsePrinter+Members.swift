@@ -28,7 +28,9 @@ extension ResponsePrinter {
       return out.writeLine(goJSON: object.value)
     }
     guard style.format == .simple else { return try render(outcome.list, into: &out) }
-    let (member, cluster) = (paddedHex(outcome.member.id), paddedHex(outcome.list.header?.clusterID ?? 0))
+    let (member, cluster) = (
+      paddedHex(outcome.member.id), paddedHex(outcome.list.header?.clusterID ?? 0)
+    )
     out.writeLine("Member \(member) \(outcome.verb) cluster \(cluster)")
     guard let name = outcome.newName else { return }
     let initialCluster = outcome.list.members.flatMap { member in
@@ -38,7 +40,8 @@ extension ResponsePrinter {
     }
     out.writeLine("")
     out.writeLine("ETCD_NAME=\(GoStringFormatting.quoted(name))")
-    out.writeLine("ETCD_INITIAL_CLUSTER=\(GoStringFormatting.quoted(initialCluster.joined(separator: ",")))")
+    out.writeLine(
+      "ETCD_INITIAL_CLUSTER=\(GoStringFormatting.quoted(initialCluster.joined(separator: ",")))")
     let ownURLs = outcome.member.peerURLs.joined(separator: ",")
     out.writeLine("ETCD_INITIAL_ADVERTISE_PEER_URLS=\(GoStringFormatting.quoted(ownURLs))")
     out.writeLine("ETCD_INITIAL_CLUSTER_STATE=\"existing\"")

@@ -120,7 +120,8 @@ public struct StoreCommand: Sendable {
     }
   }
 
-  private static func splitAtDoubleDash(_ arguments: [String]) -> (own: [String], program: [String]) {
+  private static func splitAtDoubleDash(_ arguments: [String]) -> (own: [String], program: [String])
+  {
     guard let index = arguments.firstIndex(of: "--") else { return (arguments, []) }
     return (Array(arguments[..<index]), Array(arguments[(index + 1)...]))
   }

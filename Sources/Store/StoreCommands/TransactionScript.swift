@@ -87,7 +87,8 @@ extension Compare {
     targetUnion = union
   }
 
-  private func parseInteger(_ text: Bytes, _ radix: Int, in line: String) throws(CommandFailure) -> Int64
+  private func parseInteger(_ text: Bytes, _ radix: Int, in line: String) throws(CommandFailure)
+    -> Int64
   {
     guard let number = Int64(text.text, radix: radix) else {
       throw CommandFailure(.invalidInput, "invalid txn compare request: \(line)")
@@ -126,10 +127,18 @@ extension RequestOp {
     }
     self.init()
     switch words[0] {
-    case "get": request = .range(try KeyCommandArguments.parseGetOptions(parseArguments(KeyCommandArguments.getFlags)).request)
+    case "get":
+      request = .range(
+        try KeyCommandArguments.parseGetOptions(parseArguments(KeyCommandArguments.getFlags))
+          .request)
     case "put":
-      request = .put(try KeyCommandArguments.makePutRequest(parseArguments(KeyCommandArguments.putFlags)) { () in nil })
-    case "del": request = .deleteRange(try KeyCommandArguments.makeDeleteRequest(parseArguments(KeyCommandArguments.deleteFlags)))
+      request = .put(
+        try KeyCommandArguments.makePutRequest(parseArguments(KeyCommandArguments.putFlags)) { () in
+          nil
+        })
+    case "del":
+      request = .deleteRange(
+        try KeyCommandArguments.makeDeleteRequest(parseArguments(KeyCommandArguments.deleteFlags)))
     default: throw CommandFailure(.invalidInput, "invalid txn request: \(line)")
     }
   }

@@ -167,7 +167,9 @@ extension CommandSession {
     if let failure { throw failure }
   }
 
-  private func printEventsReturningFailure(of watch: StoreWatch, _ arguments: WatchArguments) async -> CommandFailure? {
+  private func printEventsReturningFailure(of watch: StoreWatch, _ arguments: WatchArguments) async
+    -> CommandFailure?
+  {
     do throws(CommandFailure) {
       try await printEvents(watch, arguments)
       return nil

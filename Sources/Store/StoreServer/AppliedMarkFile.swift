@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import StoreServerCore
 
-/// Stores a member's `AppliedMark` so that it survives the process.
+/// Stores a member's `AppliedEntryMark` so that it survives the process.
 ///
 /// While the process runs, the mark is in a tmpfs page, which lasts until the machine stops. The
 /// event loop writes it without waiting for a disk, and it survives a kill. A clean shutdown moves

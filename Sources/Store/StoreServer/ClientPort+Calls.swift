@@ -146,7 +146,9 @@ extension ClientPort {
       organizations: certificate.organizations.map { Bytes($0) })
     // A certificate that matches the store's internal identity is treated as a user, so that it
     // cannot impersonate that identity, which needs no user.
-    if certificateNamesUser(newIdentity) || newIdentity == .store { newIdentity.user = .certificate }
+    if certificateNamesUser(newIdentity) || newIdentity == .store {
+      newIdentity.user = .certificate
+    }
     identities[certificate] = newIdentity
     return newIdentity
   }

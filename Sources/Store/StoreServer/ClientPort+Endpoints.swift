@@ -53,6 +53,8 @@ extension ClientPort {
       Add the host name to --host-whitelist, or connect with TLS.
 
       """
-    send(PlainHTTPResponse(status: 421, contentType: PlainHTTPResponse.text, body: body), [:], on: stream)
+    send(
+      PlainHTTPResponse(status: 421, contentType: PlainHTTPResponse.text, body: body), [:],
+      on: stream)
   }
 }

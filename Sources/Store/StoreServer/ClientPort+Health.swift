@@ -65,7 +65,8 @@ extension ClientPort {
   // MARK: - Probes
 
   func startHealthProbe(_ requester: HealthProbeTracker.Requester, _ health: HealthRequest) {
-    let (probeID, requests) = probes.beginProbe(requester, health, isStalled: owner?.stats.stall != nil)
+    let (probeID, requests) = probes.beginProbe(
+      requester, health, isStalled: owner?.stats.stall != nil)
     if requests.isEmpty { return respondToProbe(probeID) }
     for (origin, body) in requests {
       calls.recordOpened(origin, .range, identity: HealthProbeTracker.identity)

@@ -42,7 +42,9 @@ extension ClientPort {
 
   private func beginLongResponse(byteCount: Int, to origin: RequestOrigin) {
     guard calls.method(of: origin) != nil else { return }
-    guard byteCount <= Int32.max else { return rejectCall(origin, .messageTooLarge(byteCount: byteCount)) }
+    guard byteCount <= Int32.max else {
+      return rejectCall(origin, .messageTooLarge(byteCount: byteCount))
+    }
     // A JSON response is chunked and needs no length.
     writeToCall(to: origin) {
       $0.startMessage(byteCount: UInt32(byteCount), on: origin.id)

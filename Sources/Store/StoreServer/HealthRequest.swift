@@ -134,7 +134,8 @@ extension HealthRequest {
         }
       }
       guard isHealthy else {
-        return PlainHTTPResponse(status: 503, contentType: PlainHTTPResponse.text, body: lines + "\n")
+        return PlainHTTPResponse(
+          status: 503, contentType: PlainHTTPResponse.text, body: lines + "\n")
       }
       return PlainHTTPResponse(
         status: 200, contentType: PlainHTTPResponse.text, body: (verbose ? lines : "") + "ok\n")
@@ -152,7 +153,8 @@ extension HealthRequest {
     return read == .ok ? nil : "RANGE ERROR:\(read.text)"
   }
 
-  static func checkFailureReason(of check: StoreHealthCheck, _ inputs: HealthCheckInputs) -> String? {
+  static func checkFailureReason(of check: StoreHealthCheck, _ inputs: HealthCheckInputs) -> String?
+  {
     switch check {
     case .dataCorruption:
       inputs.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil

@@ -14,7 +14,7 @@ import Transport
 final class StoreMetrics: Sendable {
   let registry: MetricsRegistry
   private let stats: SynchronizedStats
-  /// The started calls, indexed by `Method.rawValue`.
+  /// The started calls, indexed by `RPCMethod.rawValue`.
   private let startedCalls: [Counter]
   private let clientRequests: [(version: Bytes, unary: Counter, stream: Counter)]
   private let succeededCalls: [Counter]
@@ -148,7 +148,8 @@ final class StoreMetrics: Sendable {
 
   func render(_ current: MemberStats) -> String {
     stats.set(current)
-    alarms.setElements(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
+    alarms.setElements(
+      current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
     return registry.render()
   }
 
@@ -168,7 +169,9 @@ final class StoreMetrics: Sendable {
     ).increment()
   }
 
-  func recordReceivedMessage(_ method: RPCMethod) { receivedMessages[Int(method.rawValue)].increment() }
+  func recordReceivedMessage(_ method: RPCMethod) {
+    receivedMessages[Int(method.rawValue)].increment()
+  }
   func recordSentMessage(_ method: RPCMethod) { sentMessages[Int(method.rawValue)].increment() }
 
   /// Updates the client port's byte counts, which include HTTP and TLS framing.
@@ -224,15 +227,19 @@ final class StoreMetrics: Sendable {
       ])
   }
 
-  /// Returns a counter for each method, indexed by `Method.rawValue`.
-  private static func perMethodCounters(_ name: String, _ help: String, in registry: MetricsRegistry)
+  /// Returns a counter for each method, indexed by `RPCMethod.rawValue`.
+  private static func perMethodCounters(
+    _ name: String, _ help: String, in registry: MetricsRegistry
+  )
     -> [Counter]
   {
     RPCMethod.allCases.map { method in
       let (service, call) = MethodTable.names(of: method)
       return registry.counter(
         name, help: help,
-        labels: ["grpc_method": call, "grpc_service": service, "grpc_type": grpcTypeLabel(of: method)])
+        labels: [
+          "grpc_method": call, "grpc_service": service, "grpc_type": grpcTypeLabel(of: method),
+        ])
     }
   }
 
@@ -256,11 +263,14 @@ final class StoreMetrics: Sendable {
   }
 
   private func registerServerMetrics() {
-    registerGauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.") {
+    registerGauge(
+      "etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not."
+    ) {
       $0.leader == nil ? 0 : 1
     }
-    registerGauge("etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise.")
-    { $0.role == .leader ? 1 : 0 }
+    registerGauge(
+      "etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise."
+    ) { $0.role == .leader ? 1 : 0 }
     registerGauge(
       "etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise."
     ) { $0.isLearner ? 1 : 0 }
@@ -274,13 +284,19 @@ final class StoreMetrics: Sendable {
     registerGauge(
       "etcd_server_proposals_applied_total", "The total number of consensus proposals applied."
     ) { Double($0.counters.proposalsApplied) }
-    registerGauge("etcd_server_proposals_pending", "The current number of pending proposals to commit.") {
+    registerGauge(
+      "etcd_server_proposals_pending", "The current number of pending proposals to commit."
+    ) {
       Double($0.proposalsPending)
     }
-    registerCounter("etcd_server_proposals_failed_total", "The total number of failed proposals seen.") {
+    registerCounter(
+      "etcd_server_proposals_failed_total", "The total number of failed proposals seen."
+    ) {
       Double($0.counters.proposalsFailed)
     }
-    registerCounter("etcd_server_read_indexes_failed_total", "The total number of failed read indexes.") {
+    registerCounter(
+      "etcd_server_read_indexes_failed_total", "The total number of failed read indexes."
+    ) {
       Double($0.counters.readsFailed)
     }
     registerCounter(
@@ -302,13 +318,16 @@ final class StoreMetrics: Sendable {
     registerGauge("os_fd_limit", "The limit of open file descriptors.") { _ in
       (try? Double(Machine.openFilesLimit().soft)) ?? .nan
     }
-    registerGauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.") {
+    registerGauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.")
+    {
       Double($0.quotaBytes)
     }
   }
 
   private func registerStoreMetrics() {
-    registerGauge("etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes.") {
+    registerGauge(
+      "etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes."
+    ) {
       Double($0.sizeBytes)
     }
     registerGauge(
@@ -322,7 +341,9 @@ final class StoreMetrics: Sendable {
     registerGauge("etcd_debugging_mvcc_current_revision", "The current revision of store.") {
       Double($0.revision)
     }
-    registerGauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.") {
+    registerGauge(
+      "etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store."
+    ) {
       Double($0.compactRevision)
     }
     registerGauge("etcd_debugging_mvcc_watch_stream_total", "Total number of watch streams.") {

@@ -104,7 +104,9 @@ final class StoreServer: PeerTransportDelegate {
     }
     timers.append(
       loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
-    timers.append(loop.scheduleRepeating(every: BackgroundFileVerifier.period) { [self] in verifyStoredFiles() })
+    timers.append(
+      loop.scheduleRepeating(every: BackgroundFileVerifier.period) { [self] in verifyStoredFiles() }
+    )
     peers.setIdentity(clusterIdentity.identity)
     peers.currentMemberList = { [unowned self] in host.core.reportedMemberList }
     peers.onRemoval = { [unowned self] in host.enqueue(.removed) }
@@ -291,7 +293,8 @@ final class StoreServer: PeerTransportDelegate {
     case .snapshotOffered(let peer, let index):
       logger.info("offered a Raft snapshot to a lagging member", ["peer": peer, "index": index])
     case .segmentReceived(let segment, let file):
-      // If this fails, the segment stays in memory, and `mapSegments` reports the error later.
+      // If this fails, the segment stays in memory, and `mapCheckpointedSegments` reports the error
+      // later.
       guard let mapping = try? FileMapping(configuration.dataDirectory + "/" + file.text) else {
         return
       }
@@ -415,7 +418,8 @@ final class StoreServer: PeerTransportDelegate {
       }
       return true
     } catch {
-      let reason = (error as? MemberError).map { StartError.errorMessage(of: $0, directory) } ?? "\(error)"
+      let reason =
+        (error as? MemberError).map { StartError.errorMessage(of: $0, directory) } ?? "\(error)"
       logger.error(
         "stopped: the data directory has damaged files, and the automatic repair failed",
         ["directory": directory, "error": reason])

@@ -1,7 +1,7 @@
 import Base
 
-/// The cluster time on a leader: the last time in the log when it took over, plus the `LeaseClock`
-/// time since then.
+/// The cluster time on a leader: the last time in the log when it took over, plus the
+/// `LeaseExpiryClock` time since then.
 ///
 /// A leader creates the clock after applying the first entry of its term, and thus all timestamps
 /// of earlier leaders. Cluster time does not advance without a leader, so a lease never expires

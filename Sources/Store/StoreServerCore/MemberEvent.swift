@@ -61,8 +61,8 @@ public enum MemberReport: Equatable, Sendable {
   case checkpointed(LogIndex, bytes: UInt64)
   /// A peer needs compacted entries, and was offered a checkpoint at this index or later.
   case snapshotOffered(to: NodeID, LogIndex)
-  /// A received segment file of a snapshot is durable. Call `StoreMember.mapReceived` to free the
-  /// copy in memory.
+  /// A received segment file of a snapshot is durable. Call `StoreMember.mapReceivedSegment` to
+  /// free the copy in memory.
   case segmentReceived(SegmentID, FilePath)
   case snapshotInstalled(LogIndex)
   /// A stall has started, or the stall has ended if the value is nil.

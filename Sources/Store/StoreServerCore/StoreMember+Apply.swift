@@ -104,7 +104,8 @@ extension StoreMember {
         switch write.client {
         case .unary(let origin): output.reply.items.append(.response(origin, bytes: bytes))
         case .keepAlive(let origin): keepAlives.respond(to: origin, bytes: bytes, into: &output)
-        case .memberChange(let origin, let change): addPendingChange(for: .change(change), respondingTo: origin)
+        case .memberChange(let origin, let change):
+          addPendingChange(for: .change(change), respondingTo: origin)
         case .overQuota: endCall(write.client, .noSpace)
         case .lock(let origin): handleLockWriteApplied(copyOfReply(bytes), for: origin)
         case .authenticate(let origin, let request):

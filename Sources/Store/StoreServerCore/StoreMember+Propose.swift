@@ -15,7 +15,8 @@ extension StoreMember {
       kind: kind, origin: configuration.id, request: number, identity: identity, body: body)
     if kind == .auth || (identity?.user != nil && !keySpace.isAuthUsed) {
       return enqueueIfFormatSupported(
-        WriteAwaitingFormatCheck(command: command, until: now.instant + configuration.electionTimeout * 3))
+        WriteAwaitingFormatCheck(
+          command: command, until: now.instant + configuration.electionTimeout * 3))
     }
     proposalQueue.add(command, at: now.instant)
   }
@@ -56,7 +57,8 @@ extension StoreMember {
   mutating func proposeBatch(_ commands: [KVCommand]) -> Bool {
     guard let milliseconds = clusterClock?.milliseconds(at: leaseClock.now) else { return false }
     let batch = CommandBatch(
-      clusterMilliseconds: milliseconds, wallTime: now.wall, commands: suspendingAlarmForReservedSpace(commands))
+      clusterMilliseconds: milliseconds, wallTime: now.wall,
+      commands: suspendingAlarmForReservedSpace(commands))
     var buffer = ByteBuffer(
       capacity: commands.reduce(32) { $0 + ProposalQueue.estimatedSize($1) })
     batch.encode(into: &buffer)

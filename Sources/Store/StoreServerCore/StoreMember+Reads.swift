@@ -52,7 +52,8 @@ extension StoreMember {
         return output.respond(to: read.origin, from: start)
       }
       var response = ByteBuffer()
-      try keySpace.writeRangeResponse(request, identity: read.identity, header: header, into: &response)
+      try keySpace.writeRangeResponse(
+        request, identity: read.identity, header: header, into: &response)
       output.reply.buffer.write(bytes: response.take(), field: 1)
       output.reply.items.append(.message(read.origin, bytes: start..<output.reply.buffer.count))
       output.end(read.origin, .ok)

@@ -63,7 +63,9 @@ extension StoreMember {
     }
   }
 
-  private mutating func rejectRequest(_ origin: RequestOrigin, _ method: RPCMethod, _ status: EtcdStatus) {
+  private mutating func rejectRequest(
+    _ origin: RequestOrigin, _ method: RPCMethod, _ status: EtcdStatus
+  ) {
     if method == .watch { return endWatches(origin, status) }
     if method == .leaseKeepAlive { return keepAlives.end(origin, status, into: &output) }
     output.end(origin, status)
@@ -118,7 +120,8 @@ extension StoreMember {
     case .status: enqueueRead(.status, origin, identity, isSerializable: true)
     case .hash: enqueueRead(.hash, origin, identity, isSerializable: true)
     case .hashKV:
-      enqueueRead(.hashKV(try RequestValidator.decode(body)), origin, identity, isSerializable: true)
+      enqueueRead(
+        .hashKV(try RequestValidator.decode(body)), origin, identity, isSerializable: true)
     case .snapshot: enqueueRead(.backup, origin, identity, isSerializable: true)
     case .defragment: enqueueRead(.defragment, origin, identity, isSerializable: true)
     case .downgrade: enqueueRead(.downgrade(try RequestValidator.decode(body)), origin, identity)

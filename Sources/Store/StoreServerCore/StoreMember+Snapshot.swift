@@ -5,13 +5,16 @@ import WAL
 
 extension StoreMember {
   /// Responds to a fetch request with some chunks of the latest checkpoint.
-  mutating func serveSnapshotFetch(snapshot: LogIndex, file: Bytes, offset: UInt64, to peer: NodeID) {
+  mutating func serveSnapshotFetch(snapshot: LogIndex, file: Bytes, offset: UInt64, to peer: NodeID)
+  {
     guard
       let content = checkpoint.serve(file, of: snapshot, from: keySpace, applied: applied.index),
       offset < UInt64(content.count)
     else { return output.send(.snapshotExpired(snapshot: snapshot), to: peer) }
     let index = checkpoint.stored.snapshot.last.index
-    for frame in configuration.limits.snapshotChunkFrames(of: content, named: file, from: offset, in: index) {
+    for frame in configuration.limits.snapshotChunkFrames(
+      of: content, named: file, from: offset, in: index)
+    {
       output.send(frame, to: peer)
     }
   }
@@ -99,7 +102,9 @@ extension StoreMember {
 
 extension MemberLimits {
   /// Returns the frames that respond to one `PeerFrame.fetch`.
-  func snapshotChunkFrames(of content: Bytes, named file: Bytes, from offset: UInt64, in snapshot: LogIndex)
+  func snapshotChunkFrames(
+    of content: Bytes, named file: Bytes, from offset: UInt64, in snapshot: LogIndex
+  )
     -> [PeerFrame]
   {
     stride(from: Int(clamping: offset), to: content.count, by: snapshotChunkBytes).prefix(

@@ -75,7 +75,7 @@ public struct StoreMember: ~Copyable, Core {
   var snapshots: SnapshotReceiver
   private var raftFrames = RaftFrameEncoder()
   private var heldMessages = HeldMessages()
-  /// The entry of the last `AppliedMark` that was emitted.
+  /// The entry of the last `AppliedEntryMark` that was emitted.
   private var lastMarked = EntryID.zero
 
   // Startup and health checks.
@@ -262,7 +262,9 @@ public struct StoreMember: ~Copyable, Core {
     output.report(.roleChanged(change))
     counters.observe(leader: change.leader)
     clusterClock = nil
-    if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLostWrites(before: change.term) }
+    if configuration.wal.plantedBug.is(.writeProposedAgain) {
+      requeueLostWrites(before: change.term)
+    }
     // Forwarded writes are valid only for the term in which they were sent.
     proposalQueue.rejectForwarded(to: configuration.id, into: &output)
   }
@@ -282,7 +284,8 @@ public struct StoreMember: ~Copyable, Core {
     membership.liveness.recordMessage(from: peer)
     switch frame {
     case .raft(let message):
-      guard message.from == peer, message.to == configuration.id, entriesFitInLogSegment(message) else { return }
+      guard message.from == peer, message.to == configuration.id, entriesFitInLogSegment(message)
+      else { return }
       clearAlarm(forDamaged: peer)
       guard bootstrapCheck.acceptsRaftMessages(from: peer) else {
         return output.send(.bootstrapCheck, to: peer)

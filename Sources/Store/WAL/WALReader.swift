@@ -29,7 +29,9 @@ struct WALReader {
     replay = WALReplay(checkpoint: checkpoint)
   }
 
-  private func segmentFilePath(_ generation: UInt64) -> FilePath { WALSegment.segmentFilePath(generation, in: directory) }
+  private func segmentFilePath(_ generation: UInt64) -> FilePath {
+    WALSegment.segmentFilePath(generation, in: directory)
+  }
 
   mutating func readAllSegments(_ disk: any Disk) throws(WALError) {
     do throws(DiskError) {
@@ -75,7 +77,9 @@ struct WALReader {
     }
   }
 
-  private func decodeSegmentHeader(_ generation: UInt64, _ bytes: Bytes) throws(WALError) -> WALSegmentHeader? {
+  private func decodeSegmentHeader(_ generation: UInt64, _ bytes: Bytes) throws(WALError)
+    -> WALSegmentHeader?
+  {
     switch WALSegmentHeader.decode(bytes.prefix(WALSegment.sectorBytes)) {
     case .header(let header): return header.generation == generation ? header : nil
     case .damaged: return nil
@@ -111,7 +115,9 @@ struct WALReader {
   private mutating func continueInSegment(_ generation: UInt64, _ bytes: Bytes) throws(WALError)
     -> Bool
   {
-    guard let header = try decodeSegmentHeader(generation, bytes), header.salt == salt else { return false }
+    guard let header = try decodeSegmentHeader(generation, bytes), header.salt == salt else {
+      return false
+    }
     // Either this segment is damaged, or the next one's header is.
     guard header.durable <= end else { return false }
     guard header.durable == end, header.chain == chain else {
@@ -191,7 +197,8 @@ struct WALReader {
     _ bytes: Bytes, later: [UInt64], _ disk: any Disk
   ) throws(WALError) {
     var evidence = DurablePositionTracker(durable: durableFloor)
-    evidence.scanBatchHeaders(at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
+    evidence.scanBatchHeaders(
+      at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
     // If the current segment has no data after the end of the log, the damage is in the next
     // segment's header.
     var isNextHeaderDamaged = false
@@ -234,7 +241,9 @@ struct WALReader {
       isTorn = true
     }
 
-    mutating func scanBatchHeaders(at bytes: Bytes, from offset: Int, generation: UInt64, salt: UInt64) {
+    mutating func scanBatchHeaders(
+      at bytes: Bytes, from offset: Int, generation: UInt64, salt: UInt64
+    ) {
       var offset = offset
       while offset < bytes.count {
         if let header = WALBatchHeader.decode(

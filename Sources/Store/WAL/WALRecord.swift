@@ -62,7 +62,8 @@ public enum WALRecord: Hashable, Sendable {
     case .hardState(let state):
       Self.writeHeaderFields(last, state.term, .hardState, entryKind: 0, into: &buffer)
     case .entry(let entry):
-      Self.writeHeaderFields(entry.index, entry.term, .entry, entryKind: entry.kind.rawValue, into: &buffer)
+      Self.writeHeaderFields(
+        entry.index, entry.term, .entry, entryKind: entry.kind.rawValue, into: &buffer)
     case .reset(let id):
       Self.writeHeaderFields(id.index, id.term, .reset, entryKind: 0, into: &buffer)
     }

@@ -172,7 +172,7 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// Returns the operations that persist the next batch, or nil if nothing is queued. Call
-  /// `completed` or `failed` before the next flush.
+  /// `recordFlushCompleted` or `recordFlushFailed` before the next flush.
   public mutating func flush() throws(WALError) -> [DiskOperation]? {
     switch phase {
     case .poisoned: throw .poisoned
@@ -258,7 +258,8 @@ public struct WriteAheadLog: Sendable {
     let generation = end.generation + 1
     let file = WALSegment.segmentFilePath(generation, in: configuration.directory)
     if let spare = spares.popLast() {
-      operations.append(.rename(WALSegment.spareFilePath(spare, in: configuration.directory), to: file))
+      operations.append(
+        .rename(WALSegment.spareFilePath(spare, in: configuration.directory), to: file))
     } else {
       operations.append(.create(file, size: configuration.segmentBytes))
     }
@@ -321,7 +322,9 @@ public struct WriteAheadLog: Sendable {
   ///
   /// A single rename makes this atomic: the new segment skips a generation, and recovery ignores
   /// everything before such a gap.
-  public func replacementOperations(after checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
+  public func replacementOperations(after checkpoint: EntryID, _ entries: [Entry])
+    -> [DiskOperation]
+  {
     var hardState = self.hardState
     for index in 0..<waiting.count {
       if case .record(.hardState(let newer)) = waiting[index] { hardState = newer }
@@ -350,7 +353,9 @@ public struct WriteAheadLog: Sendable {
       .create(temporaryFile, size: segment.bytes),
       .write(temporaryFile, offset: 0, Bytes(joining: chunks)),
       .sync(temporaryFile),
-      .rename(temporaryFile, to: WALSegment.segmentFilePath(segment.generation, in: configuration.directory)),
+      .rename(
+        temporaryFile,
+        to: WALSegment.segmentFilePath(segment.generation, in: configuration.directory)),
       .syncDirectory(configuration.directory),
     ]
   }
@@ -390,7 +395,7 @@ public struct WriteAheadLog: Sendable {
 
   /// Returns the next operations that prepare a spare segment before the current one is full, or
   /// nil if none is needed or a write is in progress. Small steps keep log writes from waiting.
-  /// Call `sparePrepared` when they complete.
+  /// Call `recordSparePrepared` when they complete.
   public mutating func prepareSpareSegment() -> [DiskOperation]? {
     if partialSpare == nil {
       guard spares.isEmpty, Int(end.offset) * 2 > segments[segments.count - 1].bytes else {
@@ -421,7 +426,7 @@ public struct WriteAheadLog: Sendable {
     return operations
   }
 
-  /// Records that the operations from `prepareSpare` have completed.
+  /// Records that the operations from `prepareSpareSegment` have completed.
   public mutating func recordSparePrepared() {
     guard var spare = partialSpare, spare.isWriting else {
       preconditionFailure("no piece of a spare is under way")

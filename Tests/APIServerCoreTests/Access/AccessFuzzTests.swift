@@ -19,7 +19,8 @@ import Testing
       case 2: bytes.insert(contentsOf: bytes[offset..<min(offset + 9, bytes.count)], at: offset)
       default:
         let piece = ["null", "-1", "1e999", "\"\"", "[]", "{}", "9223372036854775808", "\\u0000"]
-        bytes.replaceSubrange(offset..<offset, with: Array(piece[random.randomBelow(piece.count)].utf8))
+        bytes.replaceSubrange(
+          offset..<offset, with: Array(piece[random.randomBelow(piece.count)].utf8))
       }
     }
     return Bytes(bytes)

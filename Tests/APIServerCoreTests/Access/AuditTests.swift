@@ -170,7 +170,8 @@ import Testing
 
   @Test func `rotation retains the newest backups and ignores other files`() {
     let now = WallTime(milliseconds: APIHarness.epoch)
-    #expect(AuditRotation.backupName(of: "audit.log", at: now) == "audit-2024-01-02T03-04-05.000.log")
+    #expect(
+      AuditRotation.backupName(of: "audit.log", at: now) == "audit-2024-01-02T03-04-05.000.log")
     let old = ["2024-01-01", "2023-12-01", "2023-12-30"].map { "audit-\($0)T00-00-00.000.log" }
     let names = old + ["audit.log", "audit-notes.log", "other-2020-01-01T00-00-00.000.log"]
     var rotation = AuditRotation()

@@ -201,7 +201,8 @@ import Testing
     let held = [rule(["get"], ["pods"]), rule(["list"], ["pods", "secrets"])]
     #expect(PolicyRule.uncoveredRules(from: held, of: [rule(["get", "list"], ["pods"])]).isEmpty)
     #expect(
-      PolicyRule.uncoveredRules(from: held, of: [rule(["get", "list", "watch"], ["pods", "secrets"])])
+      PolicyRule.uncoveredRules(
+        from: held, of: [rule(["get", "list", "watch"], ["pods", "secrets"])])
         == [rule(["watch"], ["pods"]), rule(["get", "watch"], ["secrets"])])
   }
 

@@ -84,7 +84,9 @@ struct AdmissionCluster {
   mutating func countQuotas() {
     let view = view
     for quota in view.objects(.resourceQuota) {
-      guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else { continue }
+      guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else {
+        continue
+      }
       let response = commit(.updateStatus(from: quota, to: counted), in: view)
       #expect(response == nil)
     }

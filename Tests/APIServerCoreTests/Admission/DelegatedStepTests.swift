@@ -35,7 +35,8 @@ import Testing
     request.certificate = user
     let id = scenario.server.begin(request)
     let response = scenario.server.responses[id]
-    return DelegatedStep.AdmissionOutcome(code: response?.code ?? 0, body: response?.body ?? Bytes())
+    return DelegatedStep.AdmissionOutcome(
+      code: response?.code ?? 0, body: response?.body ?? Bytes())
   }
 
   private func delegate(_ intent: WriteIntent, as user: ClientCertificate = manager)

@@ -67,7 +67,8 @@ final class WebhookScenario {
 
   /// The annotations of the last request in the audit log.
   var annotations: JSONValue {
-    server.auditEvents.last.flatMap { try? JSONValue(parsing: $0.jsonLine()) }?["annotations"] ?? .null
+    server.auditEvents.last.flatMap { try? JSONValue(parsing: $0.jsonLine()) }?["annotations"]
+      ?? .null
   }
 
   // MARK: - Requests

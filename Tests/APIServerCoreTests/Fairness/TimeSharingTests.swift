@@ -18,7 +18,8 @@ import Testing
     }
   }
 
-  private func sharing(_ claims: some Sequence<FairWorkScheduler.ChargeTarget>) -> FairWorkScheduler {
+  private func sharing(_ claims: some Sequence<FairWorkScheduler.ChargeTarget>) -> FairWorkScheduler
+  {
     var sharing = FairWorkScheduler()
     for (number, claim) in claims.enumerated() { sharing.enqueue(RequestID(UInt64(number)), claim) }
     return sharing
@@ -32,13 +33,17 @@ import Testing
   }
 
   @Test func `flows in a level and requests in a flow are served round-robin`() {
-    let claims = [1, 1, 1, 2].map { FairWorkScheduler.ChargeTarget(level: "l", weight: 1, flow: $0) }
+    let claims = [1, 1, 1, 2].map {
+      FairWorkScheduler.ChargeTarget(level: "l", weight: 1, flow: $0)
+    }
     var sharing = sharing(claims)
     #expect(runIterations(8, claims, &sharing) == [0, 3, 1, 3, 2, 3, 0, 3])
   }
 
   @Test func `a level that was idle is served next but gets no credit for its idle time`() {
-    let claims = ["busy", "idle"].map { FairWorkScheduler.ChargeTarget(level: $0, weight: 10, flow: 0) }
+    let claims = ["busy", "idle"].map {
+      FairWorkScheduler.ChargeTarget(level: $0, weight: 10, flow: 0)
+    }
     var sharing = sharing(claims.prefix(1))
     _ = runIterations(1000, claims, &sharing)
     sharing.enqueue(RequestID(1), claims[1])

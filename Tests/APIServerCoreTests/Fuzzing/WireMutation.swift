@@ -93,7 +93,8 @@ extension RequestMutation {
 
   /// A field of any number and type.
   private mutating func field(into buffer: inout ByteBuffer, depth: Int) {
-    let number = UInt32(pick([1 + random.randomBelow(40), 1 + random.randomBelow(12), 1000, (1 << 29) - 1]))
+    let number = UInt32(
+      pick([1 + random.randomBelow(40), 1 + random.randomBelow(12), 1000, (1 << 29) - 1]))
     switch random.randomBelow(9) {
     case 0: buffer.write(varint: pick([0, 1, random.next(), .max]), field: number)
     case 1: buffer.write(fixed64: random.next(), field: number)

@@ -127,7 +127,8 @@ private struct Cipher: BackupCipher {
 
   @Test func `files of other formats and newer versions are rejected`() throws {
     func tar(_ path: String, _ contents: Bytes) -> Bytes {
-      let file = TarWriter.fileHeaderAndPadding(TarPath(path), sizeBytes: Int64(contents.count), mode: 0o600)
+      let file = TarWriter.fileHeaderAndPadding(
+        TarPath(path), sizeBytes: Int64(contents.count), mode: 0o600)
       return Bytes(joining: [file.header, contents, file.padding, TarWriter.endOfArchive])
     }
     let noise = Bytes([UInt8](repeating: 7, count: 2000))

@@ -26,7 +26,8 @@ import Testing
     for minute in 0..<1440 {
       for (host, phase) in phases where host != lost || !isLost {
         let now = Self.time(seconds: minute * 60 + phase)
-        guard schedules[host].decideAction(settings, revision: 0, now: now, after: turn) == .backUp else {
+        guard schedules[host].decideAction(settings, revision: 0, now: now, after: turn) == .backUp
+        else {
           continue
         }
         turn = VolumeBackupRun(

@@ -122,7 +122,8 @@ private func time(minutes: Int64) -> WallTime {
       "scheduled-c1-0a1b2c3d-20201331T120000Z.tar",
     ]
     let names = others + [name(2), name(0), encrypted, name(1)]
-    #expect(series.expiredBackups(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
+    #expect(
+      series.expiredBackups(among: names, newest: name(2), retention: 2) == [encrypted, name(0)])
   }
 
   @Test func `backups of removed hosts expire only if newer ones satisfy the retention`() {
@@ -186,7 +187,8 @@ private func time(minutes: Int64) -> WallTime {
   }
 
   @Test func `retention deletes nothing if the new backup is missing`() {
-    #expect(series.expiredBackups(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
+    #expect(
+      series.expiredBackups(among: [name(0), name(1)], newest: name(2), retention: 1).isEmpty)
   }
 
   @Test(arguments: UInt64(0)..<20)

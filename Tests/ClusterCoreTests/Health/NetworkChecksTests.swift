@@ -23,7 +23,8 @@ private func time(_ seconds: Int) -> Instant {
     for second in [0, 3, 6, 19, 20] {
       checks.record([.podToPeer(peer): "lost", .dns: second == 6 ? nil : "lost"], at: time(second))
       let subjects = checks.problems(at: time(second), peerFix: "").map(\.subject)
-      #expect(subjects == (second == 20 ? [peer] : []) && checks.peersToTest(among: others)[2] == peer)
+      #expect(
+        subjects == (second == 20 ? [peer] : []) && checks.peersToTest(among: others)[2] == peer)
     }
   }
 

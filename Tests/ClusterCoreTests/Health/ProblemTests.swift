@@ -10,7 +10,9 @@ import Testing
     for index in 0..<4 { snapshot.edit(index) { $0.hasTestPods = true } }
   }
 
-  private mutating func report(_ kind: OperationalProblem.Kind, about subject: String, on index: Int) {
+  private mutating func report(
+    _ kind: OperationalProblem.Kind, about subject: String, on index: Int
+  ) {
     let problem = OperationalProblem(kind, subject: subject, "failed", fix: "fix it")
     snapshot.edit(index) { $0.problems.append(.init(problem, of: "p")) }
   }

@@ -21,7 +21,8 @@ private struct ClusterModel: Equatable {
   func steps(_ request: HostChange.Request, addresses: [UInt32] = [1, 2]) throws(HostChangeError)
     -> [HostChange.Step]
   {
-    var observed = HostChange.ObservedState(host: own, hosts: stored, addresses: addresses.map(address))
+    var observed = HostChange.ObservedState(
+      host: own, hosts: stored, addresses: addresses.map(address))
     observed.rolesWithFiles = rolesWithFiles
     return try HostChange.steps(for: request, observed)
   }
@@ -130,7 +131,8 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
 }
 
 @Suite struct `The conversion of a single-host cluster` {
-  private let observed = ClusterConversion.ObservedState(host: host("n1", 1, .all), nodes: ["n1", "n2"])
+  private let observed = ClusterConversion.ObservedState(
+    host: host("n1", 1, .all), nodes: ["n1", "n2"])
 
   @Test func `every conversion step leaves a complete cluster`() throws {
     var (isStopped, hasOld, hasCopy, hasKeys, isConverted) = (false, true, false, false, false)
@@ -171,7 +173,8 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
     var history = HostHistory()
     history.recordRevocations(added, hosts: HostList([first, second]), reports: ["1": report])
     #expect(history.revocations == added)
-    history.recordRevocations(added, hosts: HostList([first, second]), reports: ["1": report, "2": report])
+    history.recordRevocations(
+      added, hosts: HostList([first, second]), reports: ["1": report, "2": report])
     history = HostHistory(history.json)
     history.recordRevocations(added, hosts: HostList([first, second]), reports: [:])
     #expect(history.revocations["3"]?.includesSharedNames == true)

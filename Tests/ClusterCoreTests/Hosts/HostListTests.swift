@@ -13,7 +13,8 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 22)
 
   private func admit(_ joiningHost: Host, to list: HostList) throws(HostList.Rejection) -> Host {
-    try list.admittedRecord(joiningHost, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
+    try list.admittedRecord(
+      joiningHost, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
   }
 
   private func filled(with count: UInt32) throws -> HostList {
@@ -88,7 +89,9 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     joining.isServing = false
     let list = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
     for name in ["b", "n", "joining"] { try list.requireRemovableHost(of: name) }
-    let rejection = #expect(throws: HostList.Rejection.self) { try list.requireRemovableHost(of: "a") }
+    let rejection = #expect(throws: HostList.Rejection.self) {
+      try list.requireRemovableHost(of: "a")
+    }
     #expect(
       rejection?.message
         == "cannot remove a: it is the cluster's last host with the role control-plane; "
@@ -128,12 +131,15 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   }
 
   @Test func `grants only its roles, requires its secret, and expires`() {
-    let grant = JoinTokenGrant(digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
+    let grant = JoinTokenGrant(
+      digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
     let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))
     #expect(grant.rejectionReason(to: .node, digest: "d", at: before) == nil)
-    #expect(grant.rejectionReason(to: .node, digest: "d", at: end) == JoinTokenGrant.unknownTokenMessage)
     #expect(
-      grant.rejectionReason(to: .all, digest: "e", at: before) == JoinTokenGrant.unknownTokenMessage)
+      grant.rejectionReason(to: .node, digest: "d", at: end) == JoinTokenGrant.unknownTokenMessage)
+    #expect(
+      grant.rejectionReason(to: .all, digest: "e", at: before) == JoinTokenGrant.unknownTokenMessage
+    )
     #expect(
       grant.rejectionReason(to: .all, digest: "d", at: before)?.contains(
         "only the roles store,node;")
@@ -153,7 +159,8 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     version: String, roles: HostRoles, isAllowed: Bool
   ) {
     #expect(
-      (VersionSkew.skewViolation(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
+      (VersionSkew.skewViolation(to: version, roles: roles, controlPlane: "1.5.2") == nil)
+        == isAllowed)
   }
 
   @Test(arguments: [
@@ -168,8 +175,10 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   @Test(arguments: [HostRoles.node, .controlPlane])
   func `this version is compatible with the released version`(roles: HostRoles) {
     #expect(
-      VersionSkew.skewViolation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
+      VersionSkew.skewViolation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil
+    )
     #expect(
-      VersionSkew.skewViolation(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil)
+      VersionSkew.skewViolation(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil
+    )
   }
 }

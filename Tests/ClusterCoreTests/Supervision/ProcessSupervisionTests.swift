@@ -61,7 +61,8 @@ private struct SimulatedSupervisor {
 
   mutating func send(_ events: ProcessSupervision.Event...) {
     var effects: [ProcessSupervision.Effect] = []
-    core.step(events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    core.step(
+      events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     for case .wake(let time) in effects { due = time }
     for effect in effects {
       switch effect {

@@ -9,7 +9,8 @@ extension HistoryLog {
   /// Opens a log with small segments.
   init(on disk: SimulatedDisk, keyName: UInt64 = 1, storeRevision: Int64 = .max) throws {
     try self.init(
-      on: disk, key: SimulatedEncryptionKey(name: keyName), storeRevision: storeRevision, segmentBytes: 300
+      on: disk, key: SimulatedEncryptionKey(name: keyName), storeRevision: storeRevision,
+      segmentBytes: 300
     ) { _ in }
   }
 
@@ -67,7 +68,9 @@ extension HistoryLog {
     var (log, random) = (try HistoryLog(on: disk), PRNG(seed: 2))
     var states: [Int64: [String: String]] = [1: [:]]
     for number in 0..<100 {
-      let (name, value) = (HistoryLog.names[random.randomBelow(5)], number % 4 == 3 ? nil : "v\(number)")
+      let (name, value) = (
+        HistoryLog.names[random.randomBelow(5)], number % 4 == 3 ? nil : "v\(number)"
+      )
       var state = states[log.manifest.revision] ?? [:]
       state[name] = value
       try log.write(value, to: name)
@@ -96,7 +99,9 @@ extension HistoryLog {
       try log.commit()
       let old = try log.records()
       try log.writeRandomChanges(15, &random)
-      if expires { try log.expireChanges(through: WallTime(milliseconds: 12_000), bytesMax: 1 << 20) }
+      if expires {
+        try log.expireChanges(through: WallTime(milliseconds: 12_000), bytesMax: 1 << 20)
+      }
       let new = try log.records()
       disk.operationsBeforeCrash = Int(seed % 20)
       let isCommitted = (try? log.commit()) != nil
@@ -144,7 +149,9 @@ extension HistoryLog {
 
   @Test func `damage after the log was opened is an error and not an empty value`() throws {
     let log = try committedLog()
-    disk.tamperWithFile(HistoryManifest.Segment.path(log.manifest.segments[0].number)) { $0[20] ^= 1 }
+    disk.tamperWithFile(HistoryManifest.Segment.path(log.manifest.segments[0].number)) {
+      $0[20] ^= 1
+    }
     #expect(throws: HistoryError.self) { try log.readValue(log.index.entries[0]) }
   }
 

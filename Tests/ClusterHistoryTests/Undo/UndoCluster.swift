@@ -22,7 +22,8 @@ struct UndoCluster {
   private(set) var erased: Set<String> = []
   /// The volumes that a claim was ever bound to. No other one has data.
   private(set) var used: Set<String> = []
-  private var nodes = SimulatedNodeAgents(initial: ClusterView(), check: PodStartCheck { $0 != "bad" })
+  private var nodes = SimulatedNodeAgents(
+    initial: ClusterView(), check: PodStartCheck { $0 != "bad" })
 
   static let namespace = ObjectKey(.namespace, name: "shop")
 
@@ -116,7 +117,7 @@ struct UndoCluster {
   }
 
   /// Runs the controllers, and adds the status that a controller writes after a rejected step,
-  /// which `ClusterCopy` omits.
+  /// which `InMemoryCluster` omits.
   private mutating func runControllers() {
     copy.runUntilIdle()
     for set in view.objects(.statefulSet) + view.objects(.replicaSet)

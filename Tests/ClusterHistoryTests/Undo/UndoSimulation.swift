@@ -29,7 +29,8 @@ final class UndoSimulation {
     self.options.timeout = .seconds(2)
     cluster = UndoCluster(seed: seed)
     log = try HistoryLog(
-      on: SimulatedDisk(random: PRNG(seed: seed)), key: SimulatedEncryptionKey(name: 1), storeRevision: 1,
+      on: SimulatedDisk(random: PRNG(seed: seed)), key: SimulatedEncryptionKey(name: 1),
+      storeRevision: 1,
       segmentBytes: 1 << 30
     ) { _ in }
     cluster.copy.onCommit = { [unowned self, author = cluster.author] in
@@ -121,7 +122,9 @@ final class UndoSimulation {
   }
 
   private func send(_ step: UndoStep, as agent: String) -> UndoRun.Event {
-    guard cluster.random.randomBelow(15) > 0 else { return .failed(status: 503, message: "unavailable") }
+    guard cluster.random.randomBelow(15) > 0 else {
+      return .failed(status: 503, message: "unavailable")
+    }
     let key = cluster.key(
       Kind.all.first { $0.qualifiedPlural == step.resource } ?? cluster.database, step.name)
     let expected = (step.body["preconditions"] ?? step.body["metadata"])?["resourceVersion"]?.string

@@ -29,7 +29,9 @@ import Testing
     return try sync.run()
   }
 
-  func leaf(_ name: String) throws -> Certificate { try #require(try files.readLeafCertificate(name)) }
+  func leaf(_ name: String) throws -> Certificate {
+    try #require(try files.readLeafCertificate(name))
+  }
 
   /// Returns the CAs and leaf certificates whose files `change` replaces.
   func replaced(by change: () throws -> Void) throws -> Set<String> {
@@ -133,7 +135,8 @@ import Testing
   }
 
   @Test func `only keelson up replaces a CA whose files are both missing`() throws {
-    try [directory.certificateFile("peer-ca"), directory.privateKeyFile("peer-ca")].forEach(Files.remove)
+    try [directory.certificateFile("peer-ca"), directory.privateKeyFile("peer-ca")].forEach(
+      Files.remove)
     expectError(containing: "are missing") { try sync() }
     let names = try replaced { try sync { $0.createsMissingCAs = true } }
     #expect(names == ["peer-ca", "members/s1-peer"])
@@ -156,10 +159,12 @@ import Testing
   @Test func `a rotation that was interrupted after it moved the key is completed`() throws {
     try sync { $0.rotated = [.api] }
     let trusted = try files.readCertificates("api-ca")
-    try Files.rename(directory.privateKeyFile("api-ca-next"), to: directory.privateKeyFile("api-ca"))
+    try Files.rename(
+      directory.privateKeyFile("api-ca-next"), to: directory.privateKeyFile("api-ca"))
     try sync()
     #expect(
-      try files.readCertificates("api-ca").map(\.fingerprint) == trusted.reversed().map(\.fingerprint))
+      try files.readCertificates("api-ca").map(\.fingerprint)
+        == trusted.reversed().map(\.fingerprint))
     #expect(try leaf("api/n1").isSigned(by: trusted[1]))
   }
 
@@ -168,7 +173,9 @@ import Testing
     let (name, pending) = ("clients/root", "clients/root" + TLSCredentials.pendingSuffix)
     let (old, new) = (try leaf(name), try leaf("api/n1"))
     try Files.rename(directory.certificateFile("api/n1"), to: directory.certificateFile(pending))
-    try Files.rename(directory.privateKeyFile("api/n1"), to: directory.privateKeyFile(hasMovedKey ? name : pending))
+    try Files.rename(
+      directory.privateKeyFile("api/n1"), to: directory.privateKeyFile(hasMovedKey ? name : pending)
+    )
     try files.finishReplacement(of: name)
     #expect(try leaf(name).fingerprint == (hasMovedKey ? new : old).fingerprint)
   }
@@ -180,7 +187,8 @@ import Testing
     #expect(
       try replaced { try sync { $0.replacesInvalid = true } } == ["peer-ca", "members/s1-peer"])
     try sync()
-    #expect(try files.readCertificates("peer-ca").map { $0.notBefore < Machine.wallTime() } == [true])
+    #expect(
+      try files.readCertificates("peer-ca").map { $0.notBefore < Machine.wallTime() } == [true])
   }
 
   @Test func `a lost public key of the service accounts is derived from the private key`() throws {

@@ -10,7 +10,8 @@ import Testing
     let cluster = try TemporaryCluster()
     let plan = ClusterPlan.of(host, servers: [.sample(1), .sample(2), .sample(3, .node)])
     let rules = try ClusterTraffic(plan, directory: cluster.directory).rules
-    let script = IPTablesListing(":INPUT DROP [0:0]", family: .v4).planUpdate(to: rules).script ?? ""
+    let script =
+      IPTablesListing(":INPUT DROP [0:0]", family: .v4).planUpdate(to: rules).script ?? ""
     let lists = script.split(byte: "\n").map { $0.split(byte: " ") }
       .filter {
         $0.contains("KEELSON-INPUT") && (!$0.contains("-s") || $0.contains("\(sender.address)/32"))

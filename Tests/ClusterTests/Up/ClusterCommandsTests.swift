@@ -50,7 +50,9 @@ import Testing
         LeafCertificateSpec.all(of: plan, in: directory).map(\.name) + plan.domains.map(\.caName)
       let issued =
         names.flatMap { [directory.certificateFile($0), directory.privateKeyFile($0)] }
-        + [directory.privateKeyFile("service-accounts"), directory.publicKeyFile("service-accounts")]
+        + [
+          directory.privateKeyFile("service-accounts"), directory.publicKeyFile("service-accounts"),
+        ]
       let used = try table(plan).rows.flatMap(\.arguments).filter { $0.hasPrefix(directory.pki) }
       #expect(!used.isEmpty && Set(used).subtracting(issued) == [], "seed \(seed)")
     }
@@ -94,7 +96,8 @@ import Testing
     let manager = try flags(of: "controller-manager-1", in: plan)
     #expect(manager.isGiven("cluster-signing-key-file") == !hasSingleCA)
     let port = hasSingleCA ? 12379 : 12381
-    #expect(try flags(of: "n1", in: plan).repeatedValues("endpoints") == ["https://127.0.0.1:\(port)"])
+    #expect(
+      try flags(of: "n1", in: plan).repeatedValues("endpoints") == ["https://127.0.0.1:\(port)"])
   }
 
   @Test func `members get the saved quota, and the encryption key once it exists`() throws {

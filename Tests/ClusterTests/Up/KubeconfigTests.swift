@@ -91,7 +91,9 @@ import Testing
   @Test(arguments: ["a: [", "- a\n", "text\n", "kind: Pod\n", "users: {}\n", "a: 1\n---\nb: 2\n"])
   func `an invalid file is left unchanged`(contents: String) throws {
     try write(contents, to: path)
-    expectError(containing: "cannot merge into \(path)") { try KubeconfigFile(path: path).requireReadable() }
+    expectError(containing: "cannot merge into \(path)") {
+      try KubeconfigFile(path: path).requireReadable()
+    }
     expectError(containing: "cannot merge into \(path)") { try merge(text()) }
     #expect(try Files.read(path).text == contents)
   }

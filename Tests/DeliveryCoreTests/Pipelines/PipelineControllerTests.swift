@@ -35,7 +35,9 @@ import Testing
         commit c0 by Ada: Mend
         line 7
         """)
-    let steps = world.cache.objects(of: .jobs).map { $0.at("metadata", "labels", BuildToolsImage.label) }
+    let steps = world.cache.objects(of: .jobs).map {
+      $0.at("metadata", "labels", BuildToolsImage.label)
+    }
     #expect(steps == ["build", "notify", "test", "watch"])
   }
 

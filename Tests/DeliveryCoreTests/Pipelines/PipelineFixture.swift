@@ -113,7 +113,8 @@ struct PipelineFixture {
 
   private mutating func merge(_ fields: JSONValue, into name: String, of kind: FollowedCollection) {
     let old =
-      cache.object(of: kind, named: name, in: "shop") ?? kind.address(of: name, in: "shop").makeObject()
+      cache.object(of: kind, named: name, in: "shop")
+      ?? kind.address(of: name, in: "shop").makeObject()
     let increment: Int64 = fields.at("spec").isNull ? 0 : 1
     let generation = JSONValue.integer((old.at("metadata", "generation").int64 ?? 0) + increment)
     let stamp: JSONValue = ["metadata": ["uid": .string(name), "generation": generation]]

@@ -22,7 +22,8 @@ func digest(_ number: Int) -> ContentDigest {
 
   private func garbage(untagged: Duration? = .seconds(50), inUse: [Int] = []) -> [Int] {
     let found = inventory.unusedDigests(
-      under: RetentionPolicy(pushWindow: .seconds(10), untagged: untagged), inUse: Set(inUse.map(digest)),
+      under: RetentionPolicy(pushWindow: .seconds(10), untagged: untagged),
+      inUse: Set(inUse.map(digest)),
       at: time(100))
     return (0..<40).filter { found.contains(digest($0)) }
   }

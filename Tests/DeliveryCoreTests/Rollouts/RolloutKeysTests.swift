@@ -32,7 +32,8 @@ import Testing
       cache.object(of: collection, named: name, in: "a")
       ?? collection.address(of: name, in: "a").makeObject()
     let changes = cache.apply(.changed(old.merging(fields)), to: collection)
-    return Set(changes.flatMap { RolloutController().keysToReconcile(old: $0.old, new: $0.new, in: cache) })
+    return Set(
+      changes.flatMap { RolloutController().keysToReconcile(old: $0.old, new: $0.new, in: cache) })
   }
 
   @Test mutating func `a change produces only the keys of its own application`() {

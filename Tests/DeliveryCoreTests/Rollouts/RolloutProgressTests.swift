@@ -11,7 +11,8 @@ import Testing
 
   init() throws {
     let steps = "[{setWeight: 5}, {pause: {duration: 10}}, {setWeight: 25}, {pause: {}}]"
-    let strategy = try RolloutStrategy("canary: {steps: \(steps), analysis: {metrics: [\(errorGate)]}}")
+    let strategy = try RolloutStrategy(
+      "canary: {steps: \(steps), analysis: {metrics: [\(errorGate)]}}")
     let sets = ["a", "b", "c"].map { RolloutTarget.ReplicaSet(name: "web-" + $0, hash: $0) }
     workload = RolloutTarget(strategy: .success(strategy), replicas: 10, sets: sets, target: "b")
     supplyPods()

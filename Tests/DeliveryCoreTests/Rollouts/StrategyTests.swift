@@ -39,7 +39,8 @@ let errorGate =
     ("blueGreen: {autoPromotionEnabled: 'false'}", ".blueGreen.autoPromotionEnabled"),
   ])
   func `reports the path of an invalid field`(text: String, path: String) {
-    #expect(#expect(throws: JSONFieldError.self) { try RolloutStrategy(text) }?.path == "strategy" + path)
+    #expect(
+      #expect(throws: JSONFieldError.self) { try RolloutStrategy(text) }?.path == "strategy" + path)
   }
 
   @Test func `is either rejected or complete after random byte changes`() {
@@ -48,7 +49,9 @@ let errorGate =
     for _ in 0..<3000 {
       var bytes = valid
       bytes[random.randomBelow(bytes.count)] = UInt8(random.randomBelow(128))
-      guard let strategy = try? RolloutStrategy(String(decoding: bytes, as: UTF8.self)) else { continue }
+      guard let strategy = try? RolloutStrategy(String(decoding: bytes, as: UTF8.self)) else {
+        continue
+      }
       #expect(strategy.steps.last == .weight(100))
     }
   }

@@ -24,7 +24,8 @@ import Testing
     return inventory
   }
 
-  private func up(_ directory: ProjectFixture, after old: ProjectTranslation? = nil) throws -> ProjectTranslation
+  private func up(_ directory: ProjectFixture, after old: ProjectTranslation? = nil) throws
+    -> ProjectTranslation
   {
     var volumes = ImageVolumes(
       ProjectTranslation(try directory.project()), in: inventory(after: old), recreates: false)
@@ -58,7 +59,8 @@ import Testing
     #expect(container(one).at("volumeMounts")[0]?["subPath"] == "0")
     #expect(three.claims == one.claims)
     let service = three.project.services[0]
-    let pod = three.volumeInitializationPod(of: service, for: inventory(after: one).uninitializedMounts(of: service))
+    let pod = three.volumeInitializationPod(
+      of: service, for: inventory(after: one).uninitializedMounts(of: service))
     let arguments = pod.at("spec", "containers")[0]?.at("command").elements.dropFirst(4)
     #expect(arguments?.compactMap(\.string) == ["/data", "/.seed/0/1", "/data", "/.seed/0/2"])
     #expect(inventory(after: three).uninitializedMounts(of: service).isEmpty)
@@ -67,7 +69,8 @@ import Testing
   @Test func `a StatefulSet is replaced if it changes but not if it scales`() throws {
     let old = try up(server(replicas: 2))
     func stale(_ directory: ProjectFixture) throws -> [String] {
-      inventory(after: old).staleObjects(for: try up(directory, after: old), recreating: false).map(\.kind)
+      inventory(after: old).staleObjects(for: try up(directory, after: old), recreating: false).map(
+        \.kind)
     }
     #expect(try stale(server(replicas: 3)) == [])
     #expect(try stale(server(replicas: 2, "command: serve")) == ["StatefulSet"])

@@ -147,7 +147,8 @@ import Testing
       if damaged.findings.contains(where: \.isError) { continue }
       let project = try damaged.project()
       let again = try ProjectFixture(project.file.yaml).project()
-      #expect(ProjectTranslation(again).objects == ProjectTranslation(project).objects, "\(String(text))")
+      #expect(
+        ProjectTranslation(again).objects == ProjectTranslation(project).objects, "\(String(text))")
       accepted += 1
     }
     #expect(accepted > 50)

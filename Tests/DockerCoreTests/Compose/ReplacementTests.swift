@@ -35,7 +35,9 @@ private func project(restart: String) throws -> (ProjectTranslation, workload: J
     let after = inventory([try placeholder(of: workload)])
     let found = try #require(after.workloads.first)
     #expect(found.isStopped && found.replicas == 2)
-    #expect(found.retainedFilesName(keptFor: translation.project.services[0], in: translation) == "files-1")
+    #expect(
+      found.retainedFilesName(keptFor: translation.project.services[0], in: translation)
+        == "files-1")
     #expect(after.staleObjects(for: translation, recreating: false) == [found.address])
     #expect(found.startWrite.method == "POST")
     #expect(found.startWrite.body == workload)

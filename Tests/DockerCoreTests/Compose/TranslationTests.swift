@@ -56,7 +56,8 @@ import Testing
   func `a Deployment is replaced if it should have pods and has none`(scale: Int, stale: [String])
     throws
   {
-    let same = ProjectTranslation(try ProjectFixture(web: "restart: always", "scale: \(scale)").project())
+    let same = ProjectTranslation(
+      try ProjectFixture(web: "restart: always", "scale: \(scale)").project())
     #expect(inventory(same.objects).staleObjects(for: same, recreating: false).map(\.kind) == stale)
   }
 
@@ -64,12 +65,15 @@ import Testing
     let old = try ProjectFixture("services: {a: {image: a}, b: {image: a}}").project()
     let new = try ProjectFixture("services: {a: {image: a, profiles: [debug]}}").project()
     #expect(
-      Set(inventory(ProjectTranslation(old).objects).orphans(of: new).map(\.name)) == ["b", "shop-b-1"])
+      Set(inventory(ProjectTranslation(old).objects).orphans(of: new).map(\.name)) == [
+        "b", "shop-b-1",
+      ])
   }
 
   @Test func `a pod of the old version does not meet a goal`() throws {
     let (old, new) = (ProjectFixture(web: "expose: [80]"), ProjectFixture(web: "expose: [81]"))
-    let goal = try ServiceWaitTarget(.healthy, of: new.project().services[0], workload: workload(new))
+    let goal = try ServiceWaitTarget(
+      .healthy, of: new.project().services[0], workload: workload(new))
     func progress(_ directory: ProjectFixture) throws -> ServiceWaitTarget.Progress {
       let status: JSONValue = ["containerStatuses": [["ready": true, "state": ["running": [:]]]]]
       let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null

@@ -91,7 +91,8 @@ import Testing
     var random = PRNG(seed: 23)
     var acceptedCount = 0
     for option in ServiceOption.all.flatMap({ repeatElement($0, count: 20) }) {
-      let value = (0...random.randomBelow(3)).map { _ in parts[random.randomBelow(parts.count)] }.joined()
+      let value = (0...random.randomBelow(3)).map { _ in parts[random.randomBelow(parts.count)] }
+        .joined()
       var swarm = FakeSwarm()
       guard let first = try? swarm.run("--\(option.flag)=\(value)") else { continue }
       let second = try swarm.run("")

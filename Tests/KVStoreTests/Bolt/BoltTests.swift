@@ -8,7 +8,9 @@ import Testing
 
   private func buckets(entries count: Int, _ random: inout PRNG) -> Buckets {
     let entries = (0..<count).map { number in
-      let length = random.randomBool(Probability(1, in: 50)) ? random.randomBelow(70_000) : random.randomBelow(600)
+      let length =
+        random.randomBool(Probability(1, in: 50))
+        ? random.randomBelow(70_000) : random.randomBelow(600)
       let value = Bytes(Array(repeating: UInt8(truncatingIfNeeded: number), count: length))
       return BoltEntry(key: Bytes("k\(1_000_000 + number)"), value: value)
     }

@@ -44,7 +44,8 @@ import Testing
       switch random.randomBelow(6) {
       case 0: draft.removeAppOrGroup(id.parent)
       case 1: draft.removeAppOrGroup(id)
-      default: try draft.putApp(id, ["cmd": .optionalString(random.randomBelow(3))], isPartial: false)
+      default:
+        try draft.putApp(id, ["cmd": .optionalString(random.randomBelow(3))], isPartial: false)
       }
     }
     return draft

@@ -8,7 +8,7 @@ import Testing
 
 @testable import MesosCore
 
-/// A test fixture for `Marathon` that stores its deployments. No pod ever runs.
+/// A test fixture for `MarathonController` that stores its deployments. No pod ever runs.
 struct MarathonFixture {
   var marathon = MarathonController(defaultImage: "busybox")
   var cache = ControllerCache()
@@ -25,7 +25,8 @@ struct MarathonFixture {
   {
     let (path, query) = target.splitOnce(at: "?")
     let request = MarathonRequest(
-      DeploymentRequester(method: method, path: path), query: try #require(URLQuery(Array(query.utf8)[...])),
+      DeploymentRequester(method: method, path: path),
+      query: try #require(URLQuery(Array(query.utf8)[...])),
       authority: "localhost", body: Bytes(body))
     let response = marathon.handleRequest(request, from: cache, now: now)
     for write in response.writes { cache.apply(.changed(write.body), to: .history) }

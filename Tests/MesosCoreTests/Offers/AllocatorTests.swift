@@ -14,7 +14,9 @@ import Testing
     var (counts, free) = (requests.map { _ in 0 }, pool)
     while true {
       var allocator = OfferAllocator(pool: pool, candidates: candidates)
-      guard let chosen = allocator.chooseFramework(free, on: "n1").flatMap(Int.init) else { return counts }
+      guard let chosen = allocator.chooseFramework(free, on: "n1").flatMap(Int.init) else {
+        return counts
+      }
       if free.covers(requests[chosen]) {
         free -= requests[chosen]
         candidates[chosen].allocated += requests[chosen]
@@ -52,7 +54,8 @@ import Testing
   }
 
   @Test func `an outstanding offer counts toward the framework's share`() {
-    var allocator = OfferAllocator(pool: resources(8, 8), candidates: [.init(id: "a"), .init(id: "b")])
+    var allocator = OfferAllocator(
+      pool: resources(8, 8), candidates: [.init(id: "a"), .init(id: "b")])
     #expect(["n1", "n2"].map { allocator.chooseFramework(resources(4, 4), on: $0) } == ["a", "b"])
   }
 

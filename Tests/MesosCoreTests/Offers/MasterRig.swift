@@ -38,7 +38,9 @@ struct MasterRig {
 
   func sentEvents(_ kind: String) -> [JSONValue] { events.compactMap { $0[kind] } }
 
-  func pods(in namespace: String) -> [ObservedPod] { OffersClusterSnapshot(cache).pods(in: namespace) }
+  func pods(in namespace: String) -> [ObservedPod] {
+    OffersClusterSnapshot(cache).pods(in: namespace)
+  }
 
   mutating func resizeNode(to cores: Int) {
     let status: JSONValue = [
@@ -82,7 +84,8 @@ struct MasterRig {
       let path = writes[0].path.split(separator: "/").map(String.init)
       let collection: FollowedCollection = path[4] == "pods" ? .pods : .records
       if writes[0].method == "DELETE" {
-        cache.apply(.removed(collection.address(of: name, in: path[3]).makeObject()), to: collection)
+        cache.apply(
+          .removed(collection.address(of: name, in: path[3]).makeObject()), to: collection)
       } else {
         let bound = JSONMergePatch.apply(["spec": ["nodeName": "n1"]], to: writes[0].body)
         cache.apply(.changed(bound), to: collection)

@@ -54,7 +54,9 @@ let sampleTask: JSONValue = [
     let invalidValues: [JSONValue] = [
       .null, -1, 5, "1e300", "nan", "", [], [[]], [:], true, .integer(Int64.max),
     ]
-    if random.randomBool(Probability(1, in: 20)) { return invalidValues[random.randomBelow(invalidValues.count)] }
+    if random.randomBool(Probability(1, in: 20)) {
+      return invalidValues[random.randomBelow(invalidValues.count)]
+    }
     if let list = value.array { return .array(list.map { mutated($0, &random) }) }
     guard var object = value.object else { return value }
     for member in object.members { object[member.name] = .some(mutated(member.value, &random)) }

@@ -43,7 +43,9 @@ import Testing
     let rig = try RulerRig()
     var delivered: [JSONValue?] = []
     for iteration in 0..<120 {
-      let (isUp, before) = (iteration >= 50 || random.randomBool(Probability(1, in: 2)), rig.posts.count)
+      let (isUp, before) = (
+        iteration >= 50 || random.randomBool(Probability(1, in: 2)), rig.posts.count
+      )
       rig.response = isUp ? .status(204) : .failure(reason: "refused")
       if random.randomBool(Probability(1, in: 5)) { try rig.restart() }
       try rig.advance(1, load: ["a": iteration < 50 && iteration % 10 < 5 ? 2 : 0])

@@ -68,7 +68,9 @@ import Testing
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
-      let message = (0...random.randomBelow(5)).map { (_: Int) in parts[random.randomBelow(parts.count)] }
+      let message = (0...random.randomBelow(5)).map { (_: Int) in
+        parts[random.randomBelow(parts.count)]
+      }
       let template = "{{ \(message.joined(separator: " ")) }}"
       let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(template)'}}")
       #expect(rig.posts.count + rig.reportedErrors.count == 1, "\(template)")

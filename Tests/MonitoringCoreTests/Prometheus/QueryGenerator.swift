@@ -18,7 +18,8 @@ final class QueryGenerator {
   /// Returns an instant request and a range request for one generated query.
   func requests() -> [PrometheusAPIRequest] {
     let depth = random.pick([1, 2, 2, 3, 3, 4])
-    let query = random.randomBool(Probability(1, in: 20)) ? scalar(depth) : vector(depth, isExact: false)
+    let query =
+      random.randomBool(Probability(1, in: 20)) ? scalar(depth) : vector(depth, isExact: false)
     let time = Double(15 * random.randomBelow(160) as Int) + random.pick([0, 0, 0.001, 7.25])
     let step = random.pick([15, 60, 97.5, 150])
     return [.instant(query, at: time), .range(query, from: time - 10 * step, step: step)]

@@ -77,7 +77,8 @@ struct SyntheticSeries {
   private mutating func next(_ shape: Shape, after value: Double) -> Double {
     let fraction = Double(random.randomBelow(1_000_000_000) as Int) / 1e9
     return switch shape {
-    case .counter(let scale): (random.randomBool(Probability(1, in: 40)) ? 0 : value) + scale * fraction
+    case .counter(let scale):
+      (random.randomBool(Probability(1, in: 40)) ? 0 : value) + scale * fraction
     case .gauge(let scale): scale * fraction
     case .oneOf(let values): random.pick(values)
     }
@@ -85,5 +86,7 @@ struct SyntheticSeries {
 }
 
 extension PRNG {
-  mutating func pick<Element>(_ options: [Element]) -> Element { options[randomBelow(options.count)] }
+  mutating func pick<Element>(_ options: [Element]) -> Element {
+    options[randomBelow(options.count)]
+  }
 }

@@ -59,7 +59,8 @@ import Testing
   @Test func `decimals are rounded as the standard library rounds them`() {
     var random = PRNG(seed: 1)
     for _ in 0..<5000 {
-      let text = "\(random.next() >> (30 + random.randomBelow(34))).\(random.randomBelow(10_000_000))"
+      let text =
+        "\(random.next() >> (30 + random.randomBelow(34))).\(random.randomBelow(10_000_000))"
       #expect(Double(exposed: Array(text.utf8)[...]) == Double(text))
     }
   }
@@ -73,7 +74,9 @@ import Testing
       for _ in 0...random.randomBelow(3) {
         page[random.randomBelow(page.count)] = characters[random.randomBelow(characters.count)]
       }
-      if random.randomBool(Probability(1, in: 4)) { page.removeLast(random.randomBelow(page.count)) }
+      if random.randomBool(Probability(1, in: 4)) {
+        page.removeLast(random.randomBelow(page.count))
+      }
       let failure = harness.scrape(Bytes(page)).failure
       #expect(failure == ScrapeHarness().scrape(Bytes(page)).failure)
       if failure == nil { readCount += 1 }

@@ -65,7 +65,9 @@ import Testing
     let harness = ScrapeHarness()
     let schedule = ScrapeSchedule(harness.scraper.target)
     let planned = schedule.firstScrapeTime(after: harness.now)
-    let following = [-1, 1001, 3500, -9500].map { schedule.nextScrapeTime(after: planned, now: planned + $0) }
+    let following = [-1, 1001, 3500, -9500].map {
+      schedule.nextScrapeTime(after: planned, now: planned + $0)
+    }
     #expect(following.map { $0 - planned } == [1000, 1000, 4000, -9000])
     let times = [-1, 50, 51].map { schedule.sampleTime(planned: planned, now: planned + $0) }
     #expect(times.map { $0 - planned } == [0, 0, 51])

@@ -39,7 +39,8 @@ import Testing
       var (kind, sample) = (random.randomBelow(6), Sample(time: 0, value: 0))
       let samples = (0...random.randomBelow(256)).map { _ in
         if random.randomBool(Probability(1, in: 20)) { kind = random.randomBelow(6) }
-        sample.time += random.randomBool(Probability(1, in: 10)) ? Int64(1 + random.randomBelow(1 << 30)) : 1000
+        sample.time +=
+          random.randomBool(Probability(1, in: 10)) ? Int64(1 + random.randomBelow(1 << 30)) : 1000
         sample.value = value(of: kind, after: sample.value, &random)
         return sample
       }

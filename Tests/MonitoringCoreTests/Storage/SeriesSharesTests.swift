@@ -18,7 +18,10 @@ import Testing
 
   @Test func `owners keep their previous shares, whichever target is scraped first`() {
     var shares = SeriesCapacityQuota(capacity: 10_000)
-    _ = (fill(&shares, for: SeriesCapacityQuota.cluster, upTo: 3000), fill(&shares, for: "b", upTo: 2000))
+    _ = (
+      fill(&shares, for: SeriesCapacityQuota.cluster, upTo: 3000),
+      fill(&shares, for: "b", upTo: 2000)
+    )
     shares = shares.next
     for owner in ["a1", "a2", "a3", "a4", "a5", "a6"] { _ = fill(&shares, for: owner) }
     #expect(fill(&shares, for: SeriesCapacityQuota.cluster) >= 3000)

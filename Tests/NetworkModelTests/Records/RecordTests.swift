@@ -162,7 +162,9 @@ import Testing
     var random = PRNG(seed: 1)
     func corrupted(_ bytes: Bytes) -> Bytes {
       var bytes = bytes.array
-      for _ in 0...random.randomBelow(3) { bytes[random.randomBelow(bytes.count)] ^= 1 << random.randomBelow(8) }
+      for _ in 0...random.randomBelow(3) {
+        bytes[random.randomBelow(bytes.count)] ^= 1 << random.randomBelow(8)
+      }
       return Bytes(bytes)
     }
     var records = try TableFile.records(in: file)

@@ -55,7 +55,9 @@ import Testing
   }
 
   @Test func `a session fails if the supervisor disconnects without an exit code`() throws {
-    for event in [PodConnectionEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense")] {
+    for event in [
+      PodConnectionEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense"),
+    ] {
       let driver = try driver("v4.channel.k8s.io")
       driver.step(.link(PodConnectionID(0), event))
       let message = try #require(driver.drainMessages().dropFirst().first)
@@ -106,7 +108,9 @@ import Testing
     var random = PRNG(seed: 1)
     for _ in 0..<5_000 {
       let channel = Bytes([UInt8(truncatingIfNeeded: random.randomBelow(7 as Int) - 1)])
-      let rest = (0..<random.randomBelow(7 as Int)).map { _ in pieces[random.randomBelow(pieces.count)] }
+      let rest = (0..<random.randomBelow(7 as Int)).map { _ in
+        pieces[random.randomBelow(pieces.count)]
+      }
       driver.sendMessage(Bytes(joining: [channel] + rest))
     }
     #expect(driver.closeReason == nil && !driver.session.isFinished)

@@ -18,7 +18,9 @@ import Testing
   @Test func `a client that has half-closed still receives the pod's data`() throws {
     driver.send(.data(stream: 3, "question", isLast: true))
     #expect(driver.drainCommands(3) == [.send("question"), .endOutput])
-    for event in [PodConnectionEvent.received("answer"), .ended] { driver.step(.link(PodConnectionID(3), event)) }
+    for event in [PodConnectionEvent.received("answer"), .ended] {
+      driver.step(.link(PodConnectionID(3), event))
+    }
     #expect(
       try driver.drainFrames() == [.data(stream: 3, "answer", isLast: false), .end(3), .end(1)])
     #expect(driver.drainCommands(3) == [.disconnect] && !driver.session.isFinished)
@@ -55,7 +57,9 @@ import Testing
     plain.sendMessage("\u{2}question")
     #expect(plain.drainCommands(2) == [.connect(.port(256)), .send("question")])
     plain.step(.link(PodConnectionID(0), .unreachable(reason: "refused")))
-    for event in [PodConnectionEvent.received("answer"), .ended] { plain.step(.link(PodConnectionID(2), event)) }
+    for event in [PodConnectionEvent.received("answer"), .ended] {
+      plain.step(.link(PodConnectionID(2), event))
+    }
     #expect(
       plain.drainMessages() == [
         "\u{1}error forwarding port 80 to pod: refused", "\u{2}answer", .normalClosure,
@@ -70,7 +74,9 @@ import Testing
         .end(stream), .data(stream: stream, "x", isLast: false),
         .reset(stream: stream - 2, status: 5),
       ]
-      let events: [PodConnectionEvent] = [.ended, .received("y"), .closed, .unreachable(reason: "no")]
+      let events: [PodConnectionEvent] = [
+        .ended, .received("y"), .closed, .unreachable(reason: "no"),
+      ]
       for _ in 0..<random.randomBelow(6 as Int) {
         if random.randomBool(Probability(1, in: 2)) {
           driver.send(frames[random.randomBelow(frames.count)])

@@ -122,9 +122,11 @@ import Testing
     var cached = try #require(CachedServices(decoding: file, boot: "second"))
     #expect(cached.takeBatch(for: [:]).changes == [slice(1, 100), slice(2)])
     // Each pod now has the address that the other one had.
-    #expect(cached.takeBatch(for: ["a": pod(2, listens: false), "b": pod(1)]).changes == [slice(2, 1)])
+    #expect(
+      cached.takeBatch(for: ["a": pod(2, listens: false), "b": pod(1)]).changes == [slice(2, 1)])
     #expect(cached.takeBatch(for: ["a": pod(2), "b": pod(1)]).changes == [slice(1, 2)])
-    let listed = cached.replaceCachedRecords(with: NetworkChangeBatch([slice(1, 2, 101)], revision: 9))
+    let listed = cached.replaceCachedRecords(
+      with: NetworkChangeBatch([slice(1, 2, 101)], revision: 9))
     #expect(listed.changes == [NetworkChange(removing: slice(2).key), slice(1, 2, 101)])
   }
 }

@@ -25,7 +25,8 @@ import Testing
   private mutating func step(_ event: IngressCore.Event, after pause: Duration = .zero) -> Step {
     now = now + pause
     var effects: [IngressCore.Effect] = []
-    core.step([event], at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    core.step(
+      [event], at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     var step = Step()
     for case .serve(let command) in effects {
       step.records = command.records
@@ -53,7 +54,8 @@ import Testing
       EndpointsRecord.Endpoint($0, state: terminating.contains("\($0)") ? .terminating : .ready)
     }
     let slice = EndpointsRecord(ports: [NamedPort(number: 80)], endpoints: endpoints)
-    return .batch(NetworkChangeBatch([.endpoints(web.service, slice: "a", slice)], revision: revision))
+    return .batch(
+      NetworkChangeBatch([.endpoints(web.service, slice: "a", slice)], revision: revision))
   }
 
   @Test mutating func `an existing haproxy is left unchanged until the endpoints are known`() {
@@ -95,7 +97,8 @@ import Testing
     let value = KeyValue(
       key: Bytes("/nodes/n1/desired/ingress/\(name)"), modRevision: revision,
       value: Bytes(JSONValue.object(record.json).text()))
-    let delivery = StoreWatchDelivery.events(revision: revision, [EtcdAPI.Event(type: .put, kv: value)])
+    let delivery = StoreWatchDelivery.events(
+      revision: revision, [EtcdAPI.Event(type: .put, kv: value)])
     guard step(.store(.delivered(StoreWatchID(2), delivery))).records != nil else { return false }
     step(served)
     return true

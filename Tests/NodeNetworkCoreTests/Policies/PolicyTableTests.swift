@@ -89,7 +89,9 @@ private struct PolicyScenario {
   }
 
   mutating func change() {
-    for _ in 0...random.randomBelow(3) as ClosedRange<Int> { changeOne(random.randomBelow(Self.count)) }
+    for _ in 0...random.randomBelow(3) as ClosedRange<Int> {
+      changeOne(random.randomBelow(Self.count))
+    }
     kernel.commit(table.takeChanges())
   }
 
@@ -123,7 +125,9 @@ private struct PolicyScenario {
 
   private mutating func changeOne(_ number: Int) {
     let (namespace, name) = (number < 3 ? "x" : "y", "\(number)")
-    let (labels, isDeleted) = (["colour": pick(["red", "blue"])], random.randomBool(Probability(1, in: 5)))
+    let (labels, isDeleted) = (
+      ["colour": pick(["red", "blue"])], random.randomBool(Probability(1, in: 5))
+    )
     switch pick(["namespace", "policy", "pod", "pod"]) {
     case "namespace":
       namespaces[namespace] = isDeleted ? nil : labels

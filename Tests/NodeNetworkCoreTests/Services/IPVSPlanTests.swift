@@ -133,7 +133,8 @@ import Testing
     let key = IPVSService.Key(frontend.endpoint, .tcp)
     let rows = [old, new].map { VirtualService(.clusterIP, backends: [$0]) }
     var plan = IPVSPlan(Self.network, scheduler: .rr)
-    let swap = plan.apply([ServiceTableChange(frontend, old: rows[0], new: rows[1])], now: Self.start)
+    let swap = plan.apply(
+      [ServiceTableChange(frontend, old: rows[0], new: rows[1])], now: Self.start)
     #expect(swap == [.addDestination(key, new, weight: 1), .setDestination(key, old, weight: 0)])
 
     let services = [IPVSService(key, scheduler: "rr", flags: .spare)]

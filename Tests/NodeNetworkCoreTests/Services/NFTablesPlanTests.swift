@@ -62,7 +62,9 @@ import Testing
       affinitySeconds: [nil, nil, 60, 10800][random.randomBelow(4)],
       keepsClientAddress: random.randomBelow(3) == 0)
     let ranges = [Self.network.clusterRange, Self.network.serviceRange]
-    if random.randomBelow(4) == 0 { service.sourceRanges = ranges.filter { _ in random.randomBelow(2) == 0 } }
+    if random.randomBelow(4) == 0 {
+      service.sourceRanges = ranges.filter { _ in random.randomBelow(2) == 0 }
+    }
     return service
   }
 
@@ -91,7 +93,8 @@ import Testing
     }
     let layouts = [6, 3000].map { count in
       var plan = NFTablesPlan(Self.network, mode: .nftables)
-      _ = plan.apply((0..<count).map { ServiceTableChange(frontend($0), old: nil, new: service($0)) })
+      _ = plan.apply(
+        (0..<count).map { ServiceTableChange(frontend($0), old: nil, new: service($0)) })
       let steps = plan.apply([ServiceTableChange(frontend(1), old: service(1), new: service(2))])
       #expect(steps.map(\.differenceCount) == [1])
       return plan.layout

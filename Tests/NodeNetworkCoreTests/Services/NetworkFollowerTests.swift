@@ -21,7 +21,8 @@ import Testing
 
   private mutating func step(_ event: NetworkFollower.Event) -> [NetworkFollower.Effect] {
     var effects: [NetworkFollower.Effect] = []
-    follower.step([event], at: ClockReading(instant: now, wall: .init(milliseconds: 0)), into: &effects)
+    follower.step(
+      [event], at: ClockReading(instant: now, wall: .init(milliseconds: 0)), into: &effects)
     return effects
   }
 

@@ -63,7 +63,8 @@ import Testing
   private mutating func step(_ events: ProxyCore.Event..., after delay: Duration = .zero) -> Step {
     now = now + delay
     var effects: [ProxyCore.Effect] = []
-    core.step(events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    core.step(
+      events, at: ClockReading(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     return effects.reduce(into: Step()) { step, effect in
       switch effect {
       case .write(let update): step.update = update
@@ -106,7 +107,8 @@ import Testing
     #expect(
       afterWrite.appliedRevision == nil && afterWrite.call == nil && core.notReadyReason == nil)
     let listed = step(batch(3, at: 7))
-    #expect(listed.update?.services == .apply([ServiceTableChange(frontend, old: row(2), new: row(3))]))
+    #expect(
+      listed.update?.services == .apply([ServiceTableChange(frontend, old: row(2), new: row(3))]))
     #expect(listed.call != nil && step(done).appliedRevision == 7)
   }
 
@@ -117,7 +119,8 @@ import Testing
     #expect(grown?.nodes == nil && grown?.staleFlows == nil)
     #expect(step(batch(3, at: 3, drains: true), batch(3, 4, at: 4)).update == nil)
     let merged = step(done).update
-    #expect(merged?.services == .apply([ServiceTableChange(frontend, old: row(2, 3), new: row(3, 4))]))
+    #expect(
+      merged?.services == .apply([ServiceTableChange(frontend, old: row(2, 3), new: row(3, 4))]))
     #expect(merged?.staleFlows != nil && core.report.acknowledged == 0)
     let node = NetworkChangeBatch([.node("n2", NodeRecord())], revision: 5)
     #expect(step(done, .batch(node)).update?.nodes == ["n2": NodeRecord()])

@@ -20,7 +20,9 @@ import Testing
   @Test func `integer percentages are exact, regardless of the number of pods`() throws {
     var random = PRNG(seed: 1)
     for weight in 0...100 {
-      let counts: [String?: Int] = ["a": 1 + random.randomBelow(300), "b": 1 + random.randomBelow(10)]
+      let counts: [String?: Int] = [
+        "a": 1 + random.randomBelow(300), "b": 1 + random.randomBelow(10),
+      ]
       let found = try shares("track: a=\(100 - weight), b=\(weight)", counts)
       #expect(found == ["a": Double(100 - weight), "b": Double(weight)])
     }

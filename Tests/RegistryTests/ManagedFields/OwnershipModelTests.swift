@@ -57,7 +57,9 @@ private struct OwnershipModel {
       let value = "\(random.randomBelow(3))"
       if random.randomBool(Probability(3, in: 5)) {
         var desired: [String: String] = [:]
-        for key in keys where random.randomBool(Probability(1, in: 2)) { desired[key] = "\(random.randomBelow(3))" }
+        for key in keys where random.randomBool(Probability(1, in: 2)) {
+          desired[key] = "\(random.randomBelow(3))"
+        }
         let name = "m\(random.randomBelow(3))"
         let force = random.randomBool(Probability(1, in: 3))
         let expected = model.apply(by: name, desired, force: force)

@@ -20,8 +20,10 @@ extension AddOn {
       AddOnSetting(
         name: "ca-file", defaultValue: "none",
         help: "CA certificates that verify a private ACME server",
-        format: AddOnSetting.ValueFormat(description: "an absolute path") { $0.hasPrefix(bytes: "/") }
-          .alsoAccepting("none")),
+        format: AddOnSetting.ValueFormat(description: "an absolute path") {
+          $0.hasPrefix(bytes: "/")
+        }
+        .alsoAccepting("none")),
     ]
   ) { context in
     let account = ACMENames.account
@@ -37,7 +39,8 @@ extension AddOn {
     return AddOnBundle(
       objects: [
         ObjectAddress("v1", "Namespace", name: account.namespace).makeObject(),
-        ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name).makeObject(),
+        ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name)
+          .makeObject(),
       ] + RBAC.roleAndBinding(of: "acme", rules),
       process: AddOnProcess(
         arguments: ["acme", "--kubeconfig", context.kubeconfig, "--acme-server", context["server"]]

@@ -26,7 +26,8 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
     let objects = [
       [ObjectAddress("v1", "Namespace", name: namespace).makeObject(), Self.deployment.definition],
       server.objects, RBAC.roleAndBinding(of: "marathon", in: namespace, processRules),
-      RBAC.serviceAccountWithRole("viewer", in: namespace, [deploymentsRule(["get", "list", "watch"])]),
+      RBAC.serviceAccountWithRole(
+        "viewer", in: namespace, [deploymentsRule(["get", "list", "watch"])]),
       RBAC.serviceAccountWithRole(
         "operator", in: namespace,
         [deploymentsRule(["get", "list", "watch", "create"]), RBAC.rule("", ["pods"], ["create"])]),
@@ -47,14 +48,17 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
   private static var deployment: CustomKind {
     let spec: JSONValue = [
       "version": text, "user": text, "address": text, "method": text, "path": text,
-      "apps": listSchema(of: objectSchema(["id": text, "taskVersion": text, "definition": openObjectSchema()])),
+      "apps": listSchema(
+        of: objectSchema(["id": text, "taskVersion": text, "definition": openObjectSchema()])),
       "groups": listSchema(of: objectSchema(["id": text, "dependencies": listSchema(of: text)])),
-      "steps": listSchema(of: objectSchema(["actions": listSchema(of: objectSchema(["action": text, "app": text]))])),
+      "steps": listSchema(
+        of: objectSchema(["actions": listSchema(of: objectSchema(["action": text, "app": text]))])),
       "cancels": listSchema(of: text), "kills": listSchema(of: text),
     ]
     let columns: JSONValue = [
       printerColumn("Version", ".spec.version"), printerColumn("Phase", ".status.phase"),
-      printerColumn("Method", ".spec.method"), printerColumn("Path", ".spec.path"), printerColumn("User", ".spec.user"),
+      printerColumn("Method", ".spec.method"), printerColumn("Path", ".spec.path"),
+      printerColumn("User", ".spec.user"),
     ]
     return CustomKind(
       kind: "MarathonDeployment", spec: objectSchema(spec, required: ["version"]),

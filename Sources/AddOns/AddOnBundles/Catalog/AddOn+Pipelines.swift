@@ -9,7 +9,8 @@ extension AddOn {
     settings: [
       AddOnSetting(
         name: "mirror", defaultValue: "none",
-        help: "URL of a Docker Hub mirror from which builds pull images", format: .mirror.alsoAccepting("none")
+        help: "URL of a Docker Hub mirror from which builds pull images",
+        format: .mirror.alsoAccepting("none")
       )
     ],
     packedPrograms: [

@@ -53,7 +53,8 @@ private struct RegistryBundle {
         ObjectAddress("v1", "Namespace", name: namespace).makeObject(), secret, service, claim,
         deployment,
       ],
-      serverNames: names, service: (registryObjectAddress("v1", "Service"), Int(RegistryServerRole.reader.port)),
+      serverNames: names,
+      service: (registryObjectAddress("v1", "Service"), Int(RegistryServerRole.reader.port)),
       files: ["auth.json": credentials],
       hints: [
         "Push a local image:             keelson image push app:1",

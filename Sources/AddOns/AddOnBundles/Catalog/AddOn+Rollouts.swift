@@ -30,7 +30,8 @@ private enum RolloutBundleParts: OpenAPISchemaBuilding {
     ]
     let spec = objectSchema([
       "replicas": ["type": "integer", "minimum": 0, "default": 1], "selector": openObjectSchema(),
-      "template": openObjectSchema(), "strategy": openObjectSchema(), "workloadRef": openObjectSchema(),
+      "template": openObjectSchema(), "strategy": openObjectSchema(),
+      "workloadRef": openObjectSchema(),
       "paused": boolean, "minReadySeconds": integer, "revisionHistoryLimit": integer,
       "progressDeadlineSeconds": integer,
     ])

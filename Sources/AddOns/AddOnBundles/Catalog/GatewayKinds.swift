@@ -12,7 +12,8 @@ enum GatewayKinds: OpenAPISchemaBuilding {
       printerColumn("Accepted", #".status.parents[*].conditions[?(@.type=="Accepted")].status"#),
     ]
     let gatewayColumns = [
-      printerColumn("Class", ".spec.gatewayClassName"), printerColumn("Address", ".status.addresses[*].value"),
+      printerColumn("Class", ".spec.gatewayClassName"),
+      printerColumn("Address", ".status.addresses[*].value"),
       printerColumn("Programmed", #".status.conditions[?(@.type=="Programmed")].status"#),
     ]
     let classColumns = [
@@ -100,8 +101,11 @@ enum GatewayKinds: OpenAPISchemaBuilding {
       "matchLabels": mapSchema(of: text), "matchExpressions": listSchema(of: openObjectSchema()),
     ])
     let allowed = objectSchema([
-      "namespaces": objectSchema(["from": enumSchema("Same", "All", "Selector"), "selector": selector]),
-      "kinds": listSchema(objectSchema(["group": text, "kind": name], required: ["kind"]), upTo: 8),
+      "namespaces": objectSchema([
+        "from": enumSchema("Same", "All", "Selector"), "selector": selector,
+      ]),
+      "kinds": listSchema(
+        objectSchema(["group": text, "kind": name], required: ["kind"]), upTo: 8),
     ])
     let listener = objectSchema(
       [
@@ -114,7 +118,8 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     ])
     return objectSchema(
       [
-        "gatewayClassName": name, "listeners": listeners, "addresses": listSchema(of: openObjectSchema()),
+        "gatewayClassName": name, "listeners": listeners,
+        "addresses": listSchema(of: openObjectSchema()),
         "infrastructure": openObjectSchema(), "tls": openObjectSchema(),
       ],
       required: ["gatewayClassName", "listeners"])
@@ -127,10 +132,12 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     let rule = objectSchema([
       "name": name, "matches": listSchema(match, upTo: 64), "filters": listSchema(filter, upTo: 16),
       "backendRefs": listSchema(backend, upTo: 16),
-      "timeouts": objectSchema(["request": duration, "backendRequest": duration]), "retry": openObjectSchema(),
+      "timeouts": objectSchema(["request": duration, "backendRequest": duration]),
+      "retry": openObjectSchema(),
       "sessionPersistence": openObjectSchema(),
     ])
-    let parent = referenceSchema("Gateway", group: GatewayAPI.group, ["sectionName": name, "port": port])
+    let parent = referenceSchema(
+      "Gateway", group: GatewayAPI.group, ["sectionName": name, "port": port])
     return objectSchema([
       "parentRefs": listSchema(parent, upTo: 32), "hostnames": listSchema(hostname, upTo: 16),
       "rules": listSchema(rule, upTo: 16),
@@ -160,7 +167,9 @@ enum GatewayKinds: OpenAPISchemaBuilding {
   private static var filter: JSONValue {
     let headers = listSchema(
       objectSchema(["name": name, "value": value], required: ["name", "value"]), upTo: 16)
-    let modifier = objectSchema(["set": headers, "add": headers, "remove": listSchema(name, upTo: 16)])
+    let modifier = objectSchema([
+      "set": headers, "add": headers, "remove": listSchema(name, upTo: 16),
+    ])
     let path = objectSchema(
       ["type": name, "replaceFullPath": value, "replacePrefixMatch": value], required: ["type"])
     let redirect = objectSchema([
@@ -171,15 +180,18 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     return openObjectSchema(
       [
         "type": name, "requestHeaderModifier": modifier, "responseHeaderModifier": modifier,
-        "requestRedirect": redirect, "urlRewrite": objectSchema(["hostname": hostname, "path": path]),
+        "requestRedirect": redirect,
+        "urlRewrite": objectSchema(["hostname": hostname, "path": path]),
       ], required: ["type"])
   }
 
   private static var grant: JSONValue {
     let source = objectSchema(
       ["group": text, "kind": name, "namespace": name], required: ["group", "kind", "namespace"])
-    let target = objectSchema(["group": text, "kind": name, "name": name], required: ["group", "kind"])
+    let target = objectSchema(
+      ["group": text, "kind": name, "name": name], required: ["group", "kind"])
     return objectSchema(
-      ["from": listSchema(source, upTo: 16), "to": listSchema(target, upTo: 16)], required: ["from", "to"])
+      ["from": listSchema(source, upTo: 16), "to": listSchema(target, upTo: 16)],
+      required: ["from", "to"])
   }
 }

@@ -8,10 +8,13 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
   static let group = "monitoring.coreos.com"
 
   static let definitions = [
-    customResourceDefinition("PodMonitor", shortName: "pmon", spec: monitorSchema(endpoints: "podMetricsEndpoints")),
-    customResourceDefinition("ServiceMonitor", shortName: "smon", spec: monitorSchema(endpoints: "endpoints")),
+    customResourceDefinition(
+      "PodMonitor", shortName: "pmon", spec: monitorSchema(endpoints: "podMetricsEndpoints")),
+    customResourceDefinition(
+      "ServiceMonitor", shortName: "smon", spec: monitorSchema(endpoints: "endpoints")),
     customResourceDefinition("PrometheusRule", shortName: "promrule", spec: ruleGroups),
-    customResourceDefinition("AlertmanagerConfig", version: "v1alpha1", shortName: "amcfg", spec: routing),
+    customResourceDefinition(
+      "AlertmanagerConfig", version: "v1alpha1", shortName: "amcfg", spec: routing),
   ]
 
   private static func customResourceDefinition(
@@ -30,7 +33,8 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
     ])
     let endpoint = openObjectSchema([
       "port": text, "scheme": text, "path": text, "interval": text, "scrapeTimeout": text,
-      "honorLabels": boolean, "honorTimestamps": boolean, "params": mapSchema(of: listSchema(of: text)),
+      "honorLabels": boolean, "honorTimestamps": boolean,
+      "params": mapSchema(of: listSchema(of: text)),
       "relabelings": listSchema(of: step), "metricRelabelings": listSchema(of: step),
     ])
     // Unknown fields are not preserved here, because a selector with a misspelled field would
@@ -38,7 +42,8 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
     let selector: JSONValue = [
       "type": "object",
       "properties": [
-        "matchLabels": mapSchema(of: text), "matchExpressions": listSchema(of: openObjectSchema(["key": text])),
+        "matchLabels": mapSchema(of: text),
+        "matchExpressions": listSchema(of: openObjectSchema(["key": text])),
       ],
     ]
     let fields: JSONValue = [
@@ -65,12 +70,14 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
       "labels": mapSchema(of: text), "rules": listSchema(of: rule),
     ]
     return [
-      "type": "object", "properties": ["groups": listSchema(of: openObjectSchema(group, required: ["name"]))],
+      "type": "object",
+      "properties": ["groups": listSchema(of: openObjectSchema(group, required: ["name"]))],
     ]
   }
 
   private static var routing: JSONValue {
-    let matcher = openObjectSchema(["name": text, "value": text, "matchType": text], required: ["name"])
+    let matcher = openObjectSchema(
+      ["name": text, "value": text, "matchType": text], required: ["name"])
     let route = openObjectSchema([
       "receiver": text, "groupBy": listSchema(of: text), "matchers": listSchema(of: matcher),
       "repeatInterval": text, "routes": listSchema(of: openObjectSchema(["receiver": text])),

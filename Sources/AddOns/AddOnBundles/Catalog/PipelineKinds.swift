@@ -10,10 +10,12 @@ enum PipelineKinds: OpenAPISchemaBuilding {
   static let definitions = [
     CustomKind(
       kind: "Pipeline", spec: pipeline, status: openObjectSchema(),
-      extraFields: versionFields(nameLength: 30, firstColumn: printerColumn("Release", ".status.release"))),
+      extraFields: versionFields(
+        nameLength: 30, firstColumn: printerColumn("Release", ".status.release"))),
     CustomKind(
       kind: "Release", spec: release, status: openObjectSchema(),
-      extraFields: versionFields(nameLength: 36, firstColumn: printerColumn("Author", ".status.commit.author"))),
+      extraFields: versionFields(
+        nameLength: 36, firstColumn: printerColumn("Author", ".status.commit.author"))),
   ].map(\.definition)
 
   private static let pipeline = objectSchema(
@@ -33,15 +35,18 @@ enum PipelineKinds: OpenAPISchemaBuilding {
     ], required: ["url"])
 
   private static let build = objectSchema([
-    "context": text, "dockerfile": text, "target": text, "args": mapSchema(of: text), "secretName": text,
+    "context": text, "dockerfile": text, "target": text, "args": mapSchema(of: text),
+    "secretName": text,
     "noCache": boolean,
     "resources": openObjectSchema(),
   ])
 
   private static let test = objectSchema(
     [
-      "name": nameSchema(length: 15), "command": listSchema(of: text).merging(["minItems": 1]), "image": text,
-      "env": listSchema(of: openObjectSchema()), "resources": openObjectSchema(), "servePort": integerSchema(1...65_535),
+      "name": nameSchema(length: 15), "command": listSchema(of: text).merging(["minItems": 1]),
+      "image": text,
+      "env": listSchema(of: openObjectSchema()), "resources": openObjectSchema(),
+      "servePort": integerSchema(1...65_535),
     ], required: ["name", "command"])
 
   private static let tests = listSchema(of: test).merging([
@@ -93,7 +98,9 @@ enum PipelineKinds: OpenAPISchemaBuilding {
   }
 
   private static func versionFields(nameLength: JSONValue, firstColumn: JSONValue) -> JSONValue {
-    let metadata: JSONValue = ["type": "object", "properties": ["name": nameSchema(length: nameLength)]]
+    let metadata: JSONValue = [
+      "type": "object", "properties": ["name": nameSchema(length: nameLength)],
+    ]
     return [
       "schema": ["openAPIV3Schema": ["properties": ["metadata": metadata]]],
       "additionalPrinterColumns": [

@@ -21,7 +21,9 @@ enum RBAC {
   }
 
   /// Returns a service account, a role of the same name, and their binding.
-  static func serviceAccountWithRole(_ name: String, in namespace: String, _ rules: JSONValue) -> [JSONValue] {
+  static func serviceAccountWithRole(_ name: String, in namespace: String, _ rules: JSONValue)
+    -> [JSONValue]
+  {
     let subject: JSONValue = [
       "kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name),
     ]
@@ -35,7 +37,9 @@ enum RBAC {
   ) -> [JSONValue] {
     let kind = namespace == nil ? "ClusterRole" : "Role"
     return [
-      ObjectAddress(group + "/v1", kind, namespace: namespace, name: name).makeObject(["rules": rules]),
+      ObjectAddress(group + "/v1", kind, namespace: namespace, name: name).makeObject([
+        "rules": rules
+      ]),
       ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name).makeObject([
         "roleRef": ["apiGroup": .string(group), "kind": .string(kind), "name": .string(name)],
         "subjects": [subject],

@@ -69,7 +69,9 @@ public final class ImageBuilder {
     }
     var plan = try StagePlan(stage: index, of: file, arguments: spec.arguments)
     var id = try withErrorContext("FROM \(plan.base)", line: plan.line) {
-      let parent = try file.stageIndex(named: plan.base).flatMap { $0 < index ? try buildStage($0) : nil }
+      let parent = try file.stageIndex(named: plan.base).flatMap {
+        $0 < index ? try buildStage($0) : nil
+      }
       var base = try parent?.id ?? pullImage(plan.base, platform: plan.platform)
       var configuration = try self.configuration(of: base)
       if !configuration.at("OnBuild").elements.isEmpty {
@@ -153,7 +155,8 @@ public final class ImageBuilder {
     try Files.replace(
       Self.authFile,
       with: Bytes(
-        configuration.merging(["auths": [BuildToolsImage.gateway: ["auth": .string(login)]]]).text()))
+        configuration.merging(["auths": [BuildToolsImage.gateway: ["auth": .string(login)]]]).text()
+      ))
     return cache.buildah + [
       verb, "--quiet", "--authfile=\(Self.authFile)", "--cert-dir=/tmp/certificates",
     ]

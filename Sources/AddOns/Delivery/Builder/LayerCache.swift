@@ -41,7 +41,8 @@ final class LayerCache {
     try Files.replace(path + "/busy", with: Bytes())
     let probe =
       #"cd "$1"; mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work,userxattr none lower 2>&-; umount lower"#
-    let driver = (try? ToolRunner.runShellScript(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
+    let driver =
+      (try? ToolRunner.runShellScript(probe, [path + "/probe"])) == nil ? "vfs" : "overlay"
     // `XDG_DATA_HOME` keeps buildah's record of which layers the registry already has in the cache
     // directory.
     buildah = [

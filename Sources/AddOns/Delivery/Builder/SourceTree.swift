@@ -36,13 +36,15 @@ struct SourceTree {
   }
 
   /// Copies the files that the instruction selects to `target`, and returns their paths there.
-  func select(_ sources: [String], for copy: BuildStep.CopyInstruction, into target: String) throws -> [String]
+  func select(_ sources: [String], for copy: BuildStep.CopyInstruction, into target: String) throws
+    -> [String]
   {
     let excludes = try IgnoreRules(copy.excludes.joined(separator: "\n"))
     var selected: [String] = []
     for source in sources {
       let pivot = copy.keepsParents ? source.firstRange(of: "/./") : nil
-      let base = BuildContextPath.normalizedComponents(of: pivot.map { String(source[..<$0.lowerBound]) } ?? "")
+      let base = BuildContextPath.normalizedComponents(
+        of: pivot.map { String(source[..<$0.lowerBound]) } ?? "")
       var list: [String] = []
       for top in try matchingPaths(source) {
         guard try !isLink(top) else {
@@ -53,7 +55,8 @@ struct SourceTree {
           let depth =
             copy.keepsParents
             ? base.count
-            : BuildContextPath.normalizedComponents(of: top).count - (path == top && status.kind != .directory ? 1 : 0)
+            : BuildContextPath.normalizedComponents(of: top).count
+              - (path == top && status.kind != .directory ? 1 : 0)
           let relative = parts.dropFirst(depth).joined(separator: "/")
           if !relative.isEmpty, excludes.ignores(relative) {
             return excludes.mayHaveExceptions(below: relative)

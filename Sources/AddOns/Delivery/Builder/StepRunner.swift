@@ -55,7 +55,8 @@ struct StepRunner {
         // Mount the script as a secret, which unlike a volume leaves no mount point in the layer.
         flags.append("--secret=id=.script,src=/work/script")
         run.mounts.append([
-          "type": "secret", "id": ".script", "target": BuildStep.RunInstruction.scriptPath, "mode": "0755",
+          "type": "secret", "id": ".script", "target": BuildStep.RunInstruction.scriptPath,
+          "mode": "0755",
         ])
       }
       let isolation = ["unshare", "-n", "sh", "-ec", #"ip link set lo up; exec "$@""#, "sh"]
@@ -80,8 +81,11 @@ struct StepRunner {
         try ToolRunner.output(of: cache.buildah + ["from", "--pull-never", $0])
       }
       let root =
-        try container.map { try ToolRunner.output(of: cache.buildah + ["mount", $0]) } ?? context.root
-      try ToolRunner.run(["cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)"])
+        try container.map { try ToolRunner.output(of: cache.buildah + ["mount", $0]) }
+        ?? context.root
+      try ToolRunner.run([
+        "cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)",
+      ])
       (run.mounts[index]["from"], run.mounts[index]["source"]) = (nil, "./\(index)")
     }
     return Self.staging
@@ -90,7 +94,9 @@ struct StepRunner {
   /// Runs the parent's `ONBUILD` instructions, which may read any file of the context.
   func runTriggers(arguments: [String: String]) throws -> String {
     let flags = arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
-    return try cachedImageID(flags + [context.digest(of: [""])]) { try buildImage([], flags: flags) }
+    return try cachedImageID(flags + [context.digest(of: [""])]) {
+      try buildImage([], flags: flags)
+    }
   }
 
   private func runCopy(_ action: BuildStep.CopyInstruction) throws -> String {
@@ -104,9 +110,13 @@ struct StepRunner {
     case .document(let written, let content):
       let name = BuildContextPath.normalizedComponents(of: written).last ?? "file"
       try Files.replace("\(Self.staging)/\(name)", with: Bytes(content), mode: 0o644)
-      return try cachedImageID(settings + [name, content]) { try buildCopyLayer(copy, staged: [name]) }
+      return try cachedImageID(settings + [name, content]) {
+        try buildCopyLayer(copy, staged: [name])
+      }
     case .url(let url, let expected):
-      let name = BuildContextPath.normalizedComponents(of: String(url.prefix { $0 != "?" && $0 != "#" })).last ?? "file"
+      let name =
+        BuildContextPath.normalizedComponents(of: String(url.prefix { $0 != "?" && $0 != "#" }))
+        .last ?? "file"
       // If no checksum is given, download the file to find out whether the cached layer is current.
       let checksum = try expected ?? download(url, as: name)
       return try cachedImageID(settings + [url, checksum]) {
@@ -135,7 +145,8 @@ struct StepRunner {
   private func buildCopyLayer(_ copy: BuildStep.CopyInstruction, paths: [String]) throws -> String {
     guard let from = copy.from else {
       if copy.needsSelection {
-        return try buildCopyLayer(copy, staged: context.select(paths, for: copy, into: Self.staging))
+        return try buildCopyLayer(
+          copy, staged: context.select(paths, for: copy, into: Self.staging))
       }
       // buildah fails for a wildcard without a match, which Docker uses for optional files.
       let present = try paths.filter { try !context.matchingPaths($0).isEmpty }.map {
@@ -165,7 +176,9 @@ struct StepRunner {
 
   /// Returns an image with the unpacked sources of `ADD --chown`, if one of them is an archive.
   /// Otherwise buildah would keep the owners that are recorded in the archive.
-  private func unpackedImage(of paths: [String], for copy: BuildStep.CopyInstruction) throws -> String? {
+  private func unpackedImage(of paths: [String], for copy: BuildStep.CopyInstruction) throws
+    -> String?
+  {
     guard copy.unpacks, copy.owner != nil else { return nil }
     let sources = try paths.flatMap(context.matchingPaths).map { "\(context.root)/\($0)" }
     let files = sources.filter { (try? Files.status($0).kind) == .file }
@@ -173,12 +186,20 @@ struct StepRunner {
     let container = try ToolRunner.output(of: cache.buildah + ["from", "scratch"])
     try ToolRunner.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
     let names = try Files.list(ToolRunner.output(of: cache.buildah + ["mount", container]))
-    if Set(names).isSuperset(of: files.compactMap { BuildContextPath.normalizedComponents(of: $0).last }) { return nil }
+    if Set(names).isSuperset(
+      of: files.compactMap { BuildContextPath.normalizedComponents(of: $0).last })
+    {
+      return nil
+    }
     return try ToolRunner.output(of: cache.buildah + ["commit", "--quiet", container])
   }
 
-  private func buildCopyLayer(_ copy: BuildStep.CopyInstruction, staged paths: [String]) throws -> String {
-    if let mode = copy.symbolicMode { try ToolRunner.run(["chmod", "-R", "--", mode, Self.staging]) }
+  private func buildCopyLayer(_ copy: BuildStep.CopyInstruction, staged paths: [String]) throws
+    -> String
+  {
+    if let mode = copy.symbolicMode {
+      try ToolRunner.run(["chmod", "-R", "--", mode, Self.staging])
+    }
     return try buildImage([copy.instruction(copying: paths)], in: Self.staging)
   }
 

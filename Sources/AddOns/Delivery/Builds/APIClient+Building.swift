@@ -49,7 +49,9 @@ extension APIClient {
   /// enabled.
   public func fetchToolbox() async throws -> BuildToolsImage {
     do {
-      if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) { return found }
+      if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) {
+        return found
+      }
     } catch {
       // The permission to read the toolbox exists only while the add-on is enabled.
       guard error.status == 403 else { throw error }
@@ -67,7 +69,8 @@ extension APIClient {
     var sent = spec
     sent.dockerfile = BuildContext.uploadedDockerfile
     var step = StepJob(
-      "build", containers: [toolbox.receiver, toolbox.builderContainer(of: sent, namespace: namespace)])
+      "build",
+      containers: [toolbox.receiver, toolbox.builderContainer(of: sent, namespace: namespace)])
     step.timeoutSeconds = 3600
     let account = try await get(
       ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: "default").path)

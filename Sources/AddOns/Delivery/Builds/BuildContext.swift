@@ -68,7 +68,8 @@ public struct BuildContext {
   }
 
   private static func tarEntry(_ name: String, _ content: Bytes) -> Bytes {
-    let frame = TarWriter.fileHeaderAndPadding(TarPath(name), sizeBytes: Int64(content.count), mode: 0o600)
+    let frame = TarWriter.fileHeaderAndPadding(
+      TarPath(name), sizeBytes: Int64(content.count), mode: 0o600)
     return Bytes(joining: [frame.header, content, frame.padding])
   }
 
@@ -105,7 +106,8 @@ public struct BuildContext {
           + "or \(Self.gibibytesMax) GiB; "
           + "exclude unneeded files in .dockerignore")
     }
-    let frame = TarWriter.fileHeaderAndPadding(entry, sizeBytes: Int64(status.size), mode: status.mode & 0o777)
+    let frame = TarWriter.fileHeaderAndPadding(
+      entry, sizeBytes: Int64(status.size), mode: status.mode & 0o777)
     add(frame.header)
     for offset in stride(from: 0, to: status.size, by: Int(Self.partBytes)) {
       let count = Int(min(Self.partBytes, status.size - offset))
@@ -125,7 +127,9 @@ public struct BuildContext {
 }
 
 /// Calls `read`, and adds the path to any error that it throws.
-private func withPathInErrors<Value>(_ path: String, _ read: (String) throws -> Value) throws -> Value {
+private func withPathInErrors<Value>(_ path: String, _ read: (String) throws -> Value) throws
+  -> Value
+{
   do {
     return try read(path)
   } catch {

@@ -51,7 +51,9 @@ public struct RegistryClient: Sendable {
   /// blob in chunks").
   private func upload(_ path: String, as digest: ContentDigest, to repository: String) async throws
   {
-    func nextUploadURL(after response: HTTPResponse) -> String { response.fields["location"]?.text ?? "" }
+    func nextUploadURL(after response: HTTPResponse) -> String {
+      response.fields["location"]?.text ?? ""
+    }
     let file = try Files.open(path, .read)
     var response = try await send("POST", repository + "/blobs/uploads/")
     while case let part = try file.read(Self.partBytes), !part.isEmpty {

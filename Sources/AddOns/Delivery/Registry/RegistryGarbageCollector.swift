@@ -56,7 +56,8 @@ final class RegistryGarbageCollector {
     guard writer.requests.isComplete else { throw RegistryError.incompleteLog }
     let (pausedAt, now) = (Machine.now(), Machine.wallTime())
     let inventory = try storage.inventory()
-    let garbage = inventory.unusedDigests(under: retention, inUse: writer.requests.digestsInUse, at: now)
+    let garbage = inventory.unusedDigests(
+      under: retention, inUse: writer.requests.digestsInUse, at: now)
     let freedBytes = try storage.remove(garbage)
     return "removed \(garbage.count) of \(inventory.blobs.count) blobs, \(freedBytes >> 10) KiB; "
       + "pushes were paused for \((Machine.now() - pausedAt).milliseconds) ms"

@@ -27,7 +27,9 @@ extension RegistryStorage {
     // Only blobs without a link file can be incomplete, because the server links a blob after
     // writing it.
     let linked = Set(links.map(\.digest))
-    let partial = try blobDirectories().filter { try !linked.contains($0.digest) && !isComplete($0) }
+    let partial = try blobDirectories().filter {
+      try !linked.contains($0.digest) && !isComplete($0)
+    }
     for blob in partial { try Files.removeTree(blob.path) }
     return torn.map(\.0) + partial.map(\.data)
   }

@@ -35,7 +35,9 @@ struct RegistryStorage {
 
   func inventory() throws -> RegistryInventory {
     var inventory = RegistryInventory()
-    for blob in try blobDirectories() { inventory.blobs[blob.digest] = try modificationTime(of: blob.data) }
+    for blob in try blobDirectories() {
+      inventory.blobs[blob.digest] = try modificationTime(of: blob.data)
+    }
     for revision in try revisionDirectories()
     where Files.exists(revision.link) && inventory.blobs[revision.digest] != nil {
       let text = try Files.read(blobDirectory(revision.digest).data)
@@ -67,7 +69,8 @@ struct RegistryStorage {
   // MARK: - The layout
 
   func blobDirectory(_ digest: ContentDigest) -> DigestDirectory {
-    DigestDirectory(digest: digest, path: "\(root)/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)")
+    DigestDirectory(
+      digest: digest, path: "\(root)/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)")
   }
 
   func blobDirectories() throws -> [DigestDirectory] {
@@ -77,7 +80,8 @@ struct RegistryStorage {
   /// Lists the directories of all links except the tags' current links. Manifest links come first.
   func linkDirectories() throws -> [DigestDirectory] {
     let directories =
-      try tagDirectories().map { $0 + "/index/sha256" } + repositories().map { $0 + "/_layers/sha256" }
+      try tagDirectories().map { $0 + "/index/sha256" }
+      + repositories().map { $0 + "/_layers/sha256" }
     return try revisionDirectories() + directories.flatMap(entries)
   }
 
@@ -90,7 +94,9 @@ struct RegistryStorage {
   /// Lists every digest that a tag has referred to, oldest first.
   func history(of tag: String) throws -> [(digest: ContentDigest, since: WallTime)] {
     try entries(in: tag + "/index/sha256").filter { Files.exists($0.link) }
-      .map { (digest: $0.digest, since: try modificationTime(of: $0.link)) }.sorted { $0.since < $1.since }
+      .map { (digest: $0.digest, since: try modificationTime(of: $0.link)) }.sorted {
+        $0.since < $1.since
+      }
   }
 
   private func target(of link: String) throws -> ContentDigest? {

@@ -4,7 +4,8 @@ public import JSON
 extension JSONValue {
   /// Creates a container's `env`, with values escaped so that the program receives them unchanged.
   public init(variables: [String: String]) {
-    self = .array(variables.sorted(by: <).map { ["name": .string($0), "value": .escapingVariables($1)] })
+    self = .array(
+      variables.sorted(by: <).map { ["name": .string($0), "value": .escapingVariables($1)] })
   }
 
   /// Escapes a string, because the node expands `$(NAME)` and `$$` in commands and variables.

@@ -11,7 +11,8 @@ extension StagePlan {
       isScript
       ? documents[0].content
       : instruction.text + documents.map { "\n\($0.content)\($0.name)" }.joined()
-    var run = BuildStep.RunInstruction(command: instruction.list ?? shell + [text], arguments: arguments)
+    var run = BuildStep.RunInstruction(
+      command: instruction.list ?? shell + [text], arguments: arguments)
     if isScript, text.hasPrefix(bytes: "#!") {
       (run.command, run.script) = ([BuildStep.RunInstruction.scriptPath], text)
     }
@@ -36,7 +37,8 @@ extension StagePlan {
     return run
   }
 
-  private func parseMountOptions(_ text: String, _ instruction: Instruction) throws(Dockerfile.Failure)
+  private func parseMountOptions(_ text: String, _ instruction: Instruction) throws(Dockerfile
+    .Failure)
     -> [String: String]
   {
     let synonyms = [
@@ -57,7 +59,8 @@ extension StagePlan {
     switch options["type"] {
     case "bind":
       options["source"] =
-        "./" + BuildContextPath.normalizedComponents(of: options["source"] ?? "").joined(separator: "/")
+        "./"
+        + BuildContextPath.normalizedComponents(of: options["source"] ?? "").joined(separator: "/")
     case "secret":
       options["id"] =
         options.removeValue(forKey: "source") ?? options["id"]
@@ -68,7 +71,9 @@ extension StagePlan {
     return options
   }
 
-  func parseCopies(_ instruction: Instruction) throws(Dockerfile.Failure) -> [BuildStep.CopyInstruction] {
+  func parseCopies(_ instruction: Instruction) throws(Dockerfile.Failure) -> [BuildStep
+    .CopyInstruction]
+  {
     var sources = try operands(instruction)
     guard let destination = sources.popLast(), !sources.isEmpty else {
       throw instruction.makeError("expected sources and a destination")
@@ -76,7 +81,8 @@ extension StagePlan {
     var common = BuildStep.CopyInstruction(
       source: .paths([]), destination: absolutePath(destination),
       owner: try flagValue("chown", of: instruction),
-      mode: try flagValue("chmod", of: instruction), excludes: try flagValues("exclude", of: instruction),
+      mode: try flagValue("chmod", of: instruction),
+      excludes: try flagValues("exclude", of: instruction),
       keepsParents: try flagValue("parents", of: instruction) == "true")
     let endsAtDirectory = ["", ".", ".."].contains(
       destination.split(atLast: "/")?.after ?? destination[...])

@@ -61,8 +61,12 @@ public struct StagePlan: Sendable {
   public mutating func planSteps(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
     .Failure)
   {
-    func configurationStrings(_ name: String) -> [String] { configuration.at(name).elements.compactMap(\.string) }
-    func configurationKeys(_ name: String) -> [String] { configuration[name]?.object?.members.map(\.name) ?? [] }
+    func configurationStrings(_ name: String) -> [String] {
+      configuration.at(name).elements.compactMap(\.string)
+    }
+    func configurationKeys(_ name: String) -> [String] {
+      configuration[name]?.object?.members.map(\.name) ?? []
+    }
     for (name, value) in configurationStrings("Env").compactMap({ $0.split(atFirst: "=") }) {
       environment[String(name)] = String(value)
     }
@@ -115,7 +119,8 @@ public struct StagePlan: Sendable {
       let flags = instruction.flags.filter { $0.name != "start-interval" }.map { "--\($0)=\($1) " }
       deferred.append("HEALTHCHECK " + flags.joined() + text)
     case "RUN": addStep(.run(try parseRun(instruction)), instruction)
-    case "COPY", "ADD": for copy in try parseCopies(instruction) { addStep(.copy(copy), instruction) }
+    case "COPY", "ADD":
+      for copy in try parseCopies(instruction) { addStep(.copy(copy), instruction) }
     case "MAINTAINER", "ONBUILD": deferred.append("\(verb) \(text)")
     default: throw instruction.makeError("not allowed in ONBUILD")
     }
@@ -162,7 +167,9 @@ public struct StagePlan: Sendable {
     }
   }
 
-  private func keyValuePairs(_ instruction: Instruction) throws(Dockerfile.Failure) -> [String: String] {
+  private func keyValuePairs(_ instruction: Instruction) throws(Dockerfile.Failure) -> [String:
+    String]
+  {
     let words = instruction.words
     if !words[0].contains(byte: "="), words.count > 1,
       let value = instruction.text.removingPrefix(words[0])
@@ -192,19 +199,24 @@ public struct StagePlan: Sendable {
     }
   }
 
-  func flagValues(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> [String] {
+  func flagValues(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure)
+    -> [String]
+  {
     try instruction.flags.filter { $0.name == name }.map { flag throws(Dockerfile.Failure) in
       try expand(flag.value, instruction)
     }
   }
 
-  func flagValue(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> String? {
+  func flagValue(_ name: String, of instruction: Instruction) throws(Dockerfile.Failure) -> String?
+  {
     try flagValues(name, of: instruction).last { !$0.isEmpty }
   }
 
   func absolutePath(_ path: String) -> String {
     "/"
-      + BuildContextPath.normalizedComponents(of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)").joined(
+      + BuildContextPath.normalizedComponents(
+        of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)"
+      ).joined(
         separator: "/")
   }
 }

@@ -18,7 +18,9 @@ public struct PipelineController: Controller, Sendable {
 
   /// Returns the work keys for a changed object. Each key identifies a pipeline, or a release that
   /// no pipeline has processed yet.
-  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     let (pipelines, releases) = (Pipeline.collection.storeKind, Release.collection.storeKind)
     if key.kind == pipelines {
@@ -30,7 +32,8 @@ public struct PipelineController: Controller, Sendable {
     if key.kind == .configMap {
       return (cache.view.objects(pipelines) + cache.view.objects(releases)).map { .key($0.key) }
     }
-    let namespaces = [key.namespace, cache.allowedPipelineNamespace(in: key.namespace)].compactMap(\.self)
+    let namespaces = [key.namespace, cache.allowedPipelineNamespace(in: key.namespace)].compactMap(
+      \.self)
     return namespaces.flatMap { cache.view.objects(pipelines, in: $0) }.map { .key($0.key) }
       + (key.kind == releases ? [.object(key)] : [])
   }

@@ -98,7 +98,8 @@ struct PipelinePlan {
     // The watcher after a failure retries errors, and exits as soon as it reads any commit.
     let job =
       watch.failure == nil
-      ? view.jobs.watcherJob(known: watch.commit, tries: 1) : view.jobs.watcherJob(known: nil, tries: 10)
+      ? view.jobs.watcherJob(known: watch.commit, tries: 1)
+      : view.jobs.watcherJob(known: nil, tries: 10)
     writes.append(view.jobCreationWrite(job, named: watcherName, owner: pipeline.object))
   }
 

@@ -46,7 +46,8 @@ struct PipelineView {
   /// Returns an Event about the pipeline. All Events refer to it, so that `kubectl describe` shows
   /// the full history.
   func eventWrite(_ reason: String, _ message: String, isWarning: Bool) -> APIWrite {
-    .createEvent(about: pipeline.object, reason: reason, message: message, isWarning: isWarning, at: now)
+    .createEvent(
+      about: pipeline.object, reason: reason, message: message, isWarning: isWarning, at: now)
   }
 }
 

@@ -92,7 +92,8 @@ struct ReleasePlan {
   }
 
   private mutating func run(_ job: StepJob, named name: String) -> StepOutcome {
-    view.jobState(ofJob: name)?.outcome ?? submitWrite(view.jobCreationWrite(job, named: name, owner: release.object))
+    view.jobState(ofJob: name)?.outcome
+      ?? submitWrite(view.jobCreationWrite(job, named: name, owner: release.object))
   }
 
   private mutating func run(test job: StepJob, named name: String, in namespace: String)
@@ -140,7 +141,8 @@ struct ReleasePlan {
     if present == image { release.status.isImageSet = true }
     guard release.status.isImageSet else {
       let cause = "\(release.name), \(release.status.commit?.description ?? image)"
-      return submitWrite(.patch(address, workload.patch(setting: image, of: container, cause: cause)))
+      return submitWrite(
+        .patch(address, workload.patch(setting: image, of: container, cause: cause)))
     }
     return workload.rolloutOutcome(of: image, in: container)
   }
@@ -166,7 +168,8 @@ struct ReleasePlan {
 
   private mutating func sendNotification() {
     guard release.status.notification == .running else { return }
-    switch run(view.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify")) {
+    switch run(view.jobs.notificationJob(of: release), named: release.object.jobName(for: "notify"))
+    {
     case .running: break
     case .succeeded: release.status.notification = .succeeded
     case .failed(let reason, let lastLines):

@@ -68,6 +68,8 @@ extension APIFailure {
     func parseQuantities(_ list: Substring) -> [Quantity] {
       list.split(byte: ",").compactMap { Quantity(String($0.split(byte: "=").last ?? "")) }
     }
-    return zip(parseQuantities(words[1]), parseQuantities(words[3])).allSatisfy { used, limit in used <= limit }
+    return zip(parseQuantities(words[1]), parseQuantities(words[3])).allSatisfy { used, limit in
+      used <= limit
+    }
   }
 }

@@ -27,7 +27,8 @@ extension ProjectClient {
   )
     async throws -> Project
   {
-    var images = BuiltImages(stored: try await client.get(BuiltImages.configMapAddress(in: name).path))
+    var images = BuiltImages(
+      stored: try await client.get(BuiltImages.configMapAddress(in: name).path))
     var done: Set<ComposeBuildSettings> = []
     for service in project.services where policy != .never {
       guard let build = service.build, !done.contains(build),
@@ -53,7 +54,9 @@ extension ProjectClient {
     return built
   }
 
-  private func buildImage(from build: ComposeBuildSettings, for service: Service, _ options: BuildOptions) async throws
+  private func buildImage(
+    from build: ComposeBuildSettings, for service: Service, _ options: BuildOptions
+  ) async throws
     -> String
   {
     var spec = BuildSpec(repository: KubernetesNames.dnsLabel(service.original ?? service.name))

@@ -13,7 +13,9 @@ extension ProjectClient {
   /// service that still has its files.
   func removeKeepingFiles(_ workload: ServiceWorkload) async throws {
     do {
-      if let pod = workload.placeholderWithCopy { try await ensurePlaceholderPod(pod, waitsForQuota: true) }
+      if let pod = workload.placeholderWithCopy {
+        try await ensurePlaceholderPod(pod, waitsForQuota: true)
+      }
     } catch let failure as APIFailure {
       throw workload.fileLossError(if: "started", failure)
     }

@@ -9,7 +9,9 @@ import Objects
 extension ProjectClient {
   /// Waits until a service reaches the state that `goal` describes. Error messages start with
   /// `location`.
-  func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil) async throws {
+  func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil)
+    async throws
+  {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
     var progress: ServiceWaitTarget.Progress
@@ -21,7 +23,9 @@ extension ProjectClient {
       if progress == .missingPod {
         progress = try await awaitPod(of: goal)
       } else if !progress.isFinal, let count = goal.failureLimit?.count {
-        progress = try await healthCheckFailureMessage(of: goal, atLeast: count).map { .failed($0) } ?? progress
+        progress =
+          try await healthCheckFailureMessage(of: goal, atLeast: count).map { .failed($0) }
+          ?? progress
         interval = .zero
       }
     } while !progress.isFinal && Machine.now() < deadline
@@ -37,7 +41,9 @@ extension ProjectClient {
 
   /// Waits for a controller to create the missing pod. Fails if the server rejects that pod.
   private func awaitPod(of goal: ServiceWaitTarget) async throws -> ServiceWaitTarget.Progress {
-    let progress = try await waitForProgress(of: goal, within: Self.quotaDelayMax) { $0 != .missingPod }
+    let progress = try await waitForProgress(of: goal, within: Self.quotaDelayMax) {
+      $0 != .missingPod
+    }
     guard progress == .missingPod else { return progress }
     guard let workload = try await workloads([goal.service]).first, !workload.isStopped else {
       return .failed("the service has been stopped or removed")
@@ -51,7 +57,9 @@ extension ProjectClient {
 
   /// Returns the message of a health check that has failed at least `count` times. The count is
   /// read from Events, because the pod status does not have it.
-  private func healthCheckFailureMessage(of goal: ServiceWaitTarget, atLeast count: Int64) async throws -> String? {
+  private func healthCheckFailureMessage(of goal: ServiceWaitTarget, atLeast count: Int64)
+    async throws -> String?
+  {
     for pod in try await client.list(listPath("pods", of: [goal.service]))
     where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
       let events = try await listIfPermitted(
@@ -88,10 +96,13 @@ extension ProjectClient {
   }
 
   private func waitForProgress(
-    of goal: ServiceWaitTarget, within limit: Duration, until isFinal: (ServiceWaitTarget.Progress) -> Bool
+    of goal: ServiceWaitTarget, within limit: Duration,
+    until isFinal: (ServiceWaitTarget.Progress) -> Bool
   ) async throws -> ServiceWaitTarget.Progress {
     var progress = goal.progress([])
-    _ = try await client.wait(for: listPath("pods", of: [goal.service]), within: min(limit, timeout)) {
+    _ = try await client.wait(
+      for: listPath("pods", of: [goal.service]), within: min(limit, timeout)
+    ) {
       progress = goal.progress($0.map(Container.init))
       return isFinal(progress)
     }

@@ -7,7 +7,8 @@ import Linux
 extension ProjectClient {
   /// Inspects the images in parallel, and returns the translation with their volumes mounted.
   func mountImageVolumes(_ volumes: ImageVolumes) async throws -> ProjectTranslation {
-    let inspected = try await withThrowingTaskGroup(of: (String, InspectedImageSettings?).self) { group in
+    let inspected = try await withThrowingTaskGroup(of: (String, InspectedImageSettings?).self) {
+      group in
       for service in try volumes.servicesToInspect() {
         let pod = volumes.inspectionPod(for: service)
         group.addTask { (service.image ?? "", try await inspectImage(service, with: pod)) }
@@ -23,7 +24,9 @@ extension ProjectClient {
   }
 
   /// Pulls the services' images on the project's node. The next `up` replaces outdated containers.
-  public func pullImages(_ translation: ProjectTranslation, ignoresFailures: Bool = false) async throws {
+  public func pullImages(_ translation: ProjectTranslation, ignoresFailures: Bool = false)
+    async throws
+  {
     let inventory = try await inventory()
     let images = ImageVolumes(translation, in: inventory, recreates: false)
     let services = translation.project.services
@@ -34,7 +37,8 @@ extension ProjectClient {
       service.image != nil && service.field["pull_policy"]?.json != "never"
         && !built.contains { $0.image == service.image }
     }
-    try await forEachConcurrently(Array(Dictionary(grouping: pulled, by: \.image).values)) { users in
+    try await forEachConcurrently(Array(Dictionary(grouping: pulled, by: \.image).values)) {
+      users in
       do {
         guard
           let report = try await inspectImage(
@@ -57,7 +61,9 @@ extension ProjectClient {
 
   /// Returns the settings of the service's image. If the image cannot be inspected, prints a
   /// warning and returns nil.
-  private func inspectImage(_ service: Service, with pod: JSONValue) async throws -> InspectedImageSettings? {
+  private func inspectImage(_ service: Service, with pod: JSONValue) async throws
+    -> InspectedImageSettings?
+  {
     func warnOfUnreadableVolumes(_ reason: String) {
       let message = "cannot read the image's VOLUME paths (\(reason)); list them under `volumes`"
       report("warning: \(service.field.warning(message))")
@@ -82,7 +88,8 @@ extension ProjectClient {
     guard container.isFinished else {
       throw service.field.error("not started: \(container.statusText)")
     }
-    warnOfUnreadableVolumes("the Keelson version on node \(container.node) is too old to report them")
+    warnOfUnreadableVolumes(
+      "the Keelson version on node \(container.node) is too old to report them")
     return nil
   }
 }

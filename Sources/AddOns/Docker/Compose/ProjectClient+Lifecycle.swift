@@ -106,7 +106,8 @@ extension ProjectClient {
   /// Makes the nodes stop the containers without restarting them, and returns their final states.
   func suspend(_ workload: ServiceWorkload) async throws -> [Container] {
     for container in workload.containers where !container.isFinished {
-      try await setStopAnnotation(container, stop: .optionalString(graceSeconds ?? workload.graceSeconds))
+      try await setStopAnnotation(
+        container, stop: .optionalString(graceSeconds ?? workload.graceSeconds))
     }
     let names = workload.containers.map(\.pod)
     var extended = self

@@ -6,13 +6,16 @@ import KubeClientCore
 
 extension ProjectClient {
   /// Removes these services, and keeps their named volumes.
-  public func removeServices(_ services: [String], withAnonymousVolumes: Bool = false) async throws {
+  public func removeServices(_ services: [String], withAnonymousVolumes: Bool = false) async throws
+  {
     try await execute(
       RemovalPlan(services: services, in: inventory(), withAnonymousVolumes: withAnonymousVolumes))
   }
 
   /// Removes the declared objects, or the whole project if `declared` is nil.
-  public func removeProjectObjects(_ declared: DeclaredNames?, withVolumes: Bool, withOrphans: Bool) async throws {
+  public func removeProjectObjects(_ declared: DeclaredNames?, withVolumes: Bool, withOrphans: Bool)
+    async throws
+  {
     try await execute(
       RemovalPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans))
   }

@@ -122,7 +122,7 @@ public struct ProjectClient: Sendable {
 }
 
 extension JSONValue {
-  /// The object's address. Every object of a `Translation` has one.
+  /// The object's address. Every object of a `ProjectTranslation` has one.
   var address: ObjectAddress {
     guard let address = ObjectAddress(of: self) else { preconditionFailure("a nameless object") }
     return address

@@ -7,7 +7,9 @@ extension SwarmSession {
   public enum ServiceChangeKind: Sendable { case creation, update, rollback }
 
   /// Writes the service's objects, and does not wait for its tasks.
-  public func deploy(_ spec: SwarmServiceSpec, as change: ServiceChangeKind) async throws -> ServicePlan {
+  public func deploy(_ spec: SwarmServiceSpec, as change: ServiceChangeKind) async throws
+    -> ServicePlan
+  {
     let state = try await fetchState()
     let plan = try ServicePlan(spec, in: state, isRollback: change == .rollback)
     if change == .creation, plan.existing != nil {
@@ -39,7 +41,8 @@ extension SwarmSession {
   /// Validates the workload with a dry run.
   func validateWithDryRun(_ plan: ServicePlan) async throws {
     try await ensureNamespace(named: plan.spec.namespace)
-    try await ComposeUpOperation(plan.translation, by: projectClient(plan.spec.namespace)).checkClaimNames()
+    try await ComposeUpOperation(plan.translation, by: projectClient(plan.spec.namespace))
+      .checkClaimNames()
     try await projectClient(plan.spec.namespace).apply(plan.workload, dryRun: true)
   }
 

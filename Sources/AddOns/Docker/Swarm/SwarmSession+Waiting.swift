@@ -8,9 +8,13 @@ extension SwarmSession {
   ///
   /// An update fails with its first failing task, and is rolled back if its spec requests that. The
   /// tasks of a new service may fail temporarily, for example until their database is up.
-  public func waitForConvergence(_ plan: ServicePlan, within limit: Duration, isQuiet: Bool) async throws {
+  public func waitForConvergence(_ plan: ServicePlan, within limit: Duration, isQuiet: Bool)
+    async throws
+  {
     let name = plan.spec.name
-    switch try await watchConvergence(plan.spec, for: limit, stopsAtFailure: plan.isUpdate, isQuiet: isQuiet) {
+    switch try await watchConvergence(
+      plan.spec, for: limit, stopsAtFailure: plan.isUpdate, isQuiet: isQuiet)
+    {
     case .converged: if !isQuiet { output("verify: Service \(name) converged") }
     case .inProgress: throw SwarmError.notConverged(service: name)
     case .reverted: throw SwarmError.reverted(service: name)
@@ -27,7 +31,8 @@ extension SwarmSession {
   /// Waits until no task of these services is left.
   public func awaitTermination(of services: [SwarmService], within limit: Duration) async throws {
     for spec in services.map(\.spec) {
-      guard try await client.wait(for: podListPath(of: spec), within: limit, until: \.isEmpty) != nil
+      guard
+        try await client.wait(for: podListPath(of: spec), within: limit, until: \.isEmpty) != nil
       else {
         throw APIFailure(
           "timed out waiting for the pods of service \(spec.name) to terminate; "

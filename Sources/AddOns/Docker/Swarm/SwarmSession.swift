@@ -20,7 +20,9 @@ public struct SwarmSession: Sendable {
     self.warn = warn
   }
 
-  public func nodes() async throws -> [SwarmNode] { SwarmNode.makeNodes(try await list("v1", "Node")) }
+  public func nodes() async throws -> [SwarmNode] {
+    SwarmNode.makeNodes(try await list("v1", "Node"))
+  }
 
   public func services() async throws -> [SwarmService] {
     let network = try await list("v1", "Service", labelled: SwarmMetadata.managed)

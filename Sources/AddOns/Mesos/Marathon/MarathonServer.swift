@@ -9,7 +9,8 @@ import Linux
 import MesosCore
 public import Transport
 
-/// The I/O layer around `Marathon`. It serves reads immediately, and applies changes one at a time.
+/// The I/O layer around `MarathonController`. It serves reads immediately, and applies changes one
+/// at a time.
 public final class MarathonServer: AddOnService {
   private let controller: APIController<MarathonController>
   private let events: MarathonEventSubscribers
@@ -25,7 +26,8 @@ public final class MarathonServer: AddOnService {
     self.client = client
     self.loop = loop
     events = MarathonEventSubscribers(loop: loop)
-    controller = APIController(MarathonController(defaultImage: defaultImage), client: client, logger: logger)
+    controller = APIController(
+      MarathonController(defaultImage: defaultImage), client: client, logger: logger)
     controller.afterDecision = { [unowned self] in
       events.publish(controller.decisions.takeEvents(now: Machine.wallTime()))
     }
@@ -34,13 +36,17 @@ public final class MarathonServer: AddOnService {
 
   public func requiredPermissions(for request: HTTPRequest) -> [AccessPermission] {
     func permission(to verb: String) -> AccessPermission {
-      AccessPermission(verb, "marathondeployments", group: "keelson.dev", in: MarathonController.namespace)
+      AccessPermission(
+        verb, "marathondeployments", group: "keelson.dev", in: MarathonController.namespace)
     }
     if request.path == "/ping" { return [] }
     if request.method == "GET" { return [permission(to: "list")] }
     // An app can do everything that a pod can, so creating one requires the permission to create
     // pods.
-    return [permission(to: "create"), AccessPermission("create", "pods", in: MarathonController.namespace)]
+    return [
+      permission(to: "create"),
+      AccessPermission("create", "pods", in: MarathonController.namespace),
+    ]
   }
 
   public func serve(_ call: AddOnCall) {

@@ -9,7 +9,9 @@ extension JSONValue {
     return JSONNumber(number).map(JSONValue.number) ?? .null
   }
 
-  static func marathonTimestamp(_ time: WallTime?) -> JSONValue { .optionalString(time?.marathonText) }
+  static func marathonTimestamp(_ time: WallTime?) -> JSONValue {
+    .optionalString(time?.marathonText)
+  }
 
   func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 

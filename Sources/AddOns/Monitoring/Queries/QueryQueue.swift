@@ -47,7 +47,8 @@ final class QueryQueue {
   ) {
     guard waiting.count < Self.waitingMax else {
       return completion(
-        QueryAPI.unavailableResponse("\(Self.waitingMax) queries are already queued; try again later"))
+        QueryAPI.unavailableResponse(
+          "\(Self.waitingMax) queries are already queued; try again later"))
     }
     waiting.append(
       Query(path: path, parameters: parameters, stream: stream, completion: completion))

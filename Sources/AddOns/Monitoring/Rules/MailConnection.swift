@@ -19,8 +19,10 @@ final class MailConnection: ChannelDelegate {
 
   private static let timeout = Duration.seconds(30)
 
-  init(_ session: SMTPSession, tls: TargetTLSContext, serverName: String, completion: @escaping Completion)
-  {
+  init(
+    _ session: SMTPSession, tls: TargetTLSContext, serverName: String,
+    completion: @escaping Completion
+  ) {
     (self.session, self.tls, self.serverName, self.completion) = (
       session, tls, serverName, completion
     )

@@ -131,7 +131,9 @@ final class NotificationSender {
     _ message: Message, to target: NotificationTarget, at endpoints: ArraySlice<Endpoint>,
     through proxy: HTTPProxy?
   ) {
-    guard let endpoint = endpoints.first else { return message.completion(Self.unresolvedHostResult(target)) }
+    guard let endpoint = endpoints.first else {
+      return message.completion(Self.unresolvedHostResult(target))
+    }
     var tls: TargetTLSContext?
     if target.url.scheme == "https" {
       guard let created = Self.makeTLSContext(of: target, for: message) else { return }
@@ -173,7 +175,9 @@ final class NotificationSender {
         retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime())))
   }
 
-  private static func makeTLSContext(of target: NotificationTarget, for message: Message) -> TargetTLSContext? {
+  private static func makeTLSContext(of target: NotificationTarget, for message: Message)
+    -> TargetTLSContext?
+  {
     do {
       return try TargetTLSContext(target.tls)
     } catch {
@@ -182,7 +186,9 @@ final class NotificationSender {
     }
   }
 
-  private static func unresolvedHostResult(_ target: NotificationTarget) -> ReceiverIntegration.DeliveryResult {
+  private static func unresolvedHostResult(_ target: NotificationTarget)
+    -> ReceiverIntegration.DeliveryResult
+  {
     .failure(reason: "cannot resolve \(target.address.host) to an IP address")
   }
 }

@@ -44,7 +44,9 @@ final class RulerHost {
     self.logger = logger
     host.setEffectHandler { [unowned self] in perform($0) }
     watchCollection("/apis/monitoring.coreos.com/v1/prometheusrules") { .rules($0) }
-    watchCollection("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") { .configurations($0) }
+    watchCollection("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") {
+      .configurations($0)
+    }
   }
 
   func registerHandlers(on port: PrometheusAPIServer) {
@@ -73,7 +75,9 @@ final class RulerHost {
     return SavedAlerts()
   }
 
-  private func watchCollection(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
+  private func watchCollection(
+    _ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event
+  ) {
     let host = LoopBound(host, on: loop)
     let watch = Task(executorPreference: loop) { [client, loop, logger] in
       var (copy, isInterrupted, hasListed) = (CollectionCache(), false, false)

@@ -86,7 +86,9 @@ final class ScrapePool {
     _ outcome: MetricsFetcher.Outcome, of target: ScrapeLoop, at time: Int64, took: Duration
   ) {
     let last = target.scraper.lastScrape
-    let report = storage.withWriter { target.scraper.store(outcome, at: time, took: took, into: &$0) }
+    let report = storage.withWriter {
+      target.scraper.store(outcome, at: time, took: took, into: &$0)
+    }
     metrics.record(report)
     let source = target.scraper.target.source
     switch (last?.failure, report.failure) {

@@ -66,7 +66,8 @@ final class TargetTLSContext {
       // Hide the path of the in-memory key file, which would mean nothing to the author of the
       // Secret.
       switch error {
-      case .file(path, _, _), .encryptedKey(path), .keyMismatch(path, _): throw InvalidClientCertificateError()
+      case .file(path, _, _), .encryptedKey(path), .keyMismatch(path, _):
+        throw InvalidClientCertificateError()
       default: throw error
       }
     }

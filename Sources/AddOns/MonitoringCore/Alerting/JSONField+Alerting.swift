@@ -12,7 +12,8 @@ extension JSONField {
     guard !text.isEmpty else { return nil }
     guard let duration = MillisecondConversion.parseDuration(text) else {
       throw error(
-        "\(GoStringFormatting.quoted(text)) is not a valid duration; use a value such as 30s, 5m or 1h30m")
+        "\(GoStringFormatting.quoted(text)) is not a valid duration; use a value such as 30s, 5m or 1h30m"
+      )
     }
     guard duration >= least else { throw error("must be at least \(least / 1000)s") }
     return duration

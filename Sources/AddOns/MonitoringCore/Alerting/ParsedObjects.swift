@@ -3,7 +3,8 @@ import JSON
 /// The parsed objects of one kind. Each is parsed, and its errors are reported, only when its
 /// `spec` has changed.
 struct ParsedObjects<Value> {
-  private var entries: [String: (origin: SourceObjectReference, spec: JSONValue?, value: Value)] = [:]
+  private var entries: [String: (origin: SourceObjectReference, spec: JSONValue?, value: Value)] =
+    [:]
 
   /// The values, sorted by their objects' namespaces and names.
   var values: [Value] { entries.valuesByKey.map(\.value) }

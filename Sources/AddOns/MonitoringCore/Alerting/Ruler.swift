@@ -54,7 +54,9 @@ public struct Ruler: Core {
 
   public var problems: [OperationalProblem] { notifier.problems }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.wall.milliseconds
     for event in events { handle(event, now: now, into: &effects) }
     // Wait until the rules have been listed. Otherwise every restored alert would appear to have
@@ -85,7 +87,8 @@ public struct Ruler: Core {
     case .rules(let objects): replaceRules(objects, now: now, into: &effects)
     case .evaluated(let outcome): finishEvaluation(outcome, now: now, into: &effects)
     case .configurations(let objects):
-      effects += configurations.update(objects, by: AlertRoutingConfig.init).complaints.map(Effect.warn)
+      effects += configurations.update(objects, by: AlertRoutingConfig.init).complaints.map(
+        Effect.warn)
       notifier.configure(configurations.values)
       (needsRouting, needsSaving) = (true, true)
     case .posted(let webhook, let result):

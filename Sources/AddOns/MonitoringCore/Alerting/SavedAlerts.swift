@@ -102,7 +102,9 @@ extension JSONField {
     return time.milliseconds
   }
 
-  fileprivate func mapMembers<Value>(_ read: (JSONField) throws -> Value) rethrows -> [String: Value] {
+  fileprivate func mapMembers<Value>(_ read: (JSONField) throws -> Value) rethrows -> [String:
+    Value]
+  {
     try names.reduce(into: [:]) { $0[$1] = try read(self[$1]) }
   }
 }

@@ -3,7 +3,7 @@ public import HTTP
 import JSON
 import Objects
 
-/// The address and the credentials of the server that an `Integration` sends to.
+/// The address and the credentials of the server that a `ReceiverIntegration` sends to.
 public struct NotificationTarget: Sendable {
   public let url: URL
   /// The address to connect to. The monitor does not use the cluster DNS, so for a Service this is
@@ -17,7 +17,9 @@ public struct NotificationTarget: Sendable {
   public let proxyURL: String?
 
   /// Returns nil for a direct connection, as for an email or a Service.
-  public func proxy(from environment: HTTPProxySettings) throws(HTTPProxy.InvalidURLError) -> HTTPProxy? {
+  public func proxy(from environment: HTTPProxySettings) throws(HTTPProxy.InvalidURLError)
+    -> HTTPProxy?
+  {
     if let proxyURL { return try HTTPProxy(proxyURL, variable: "httpConfig.proxyURL") }
     return mail == nil && address.host == url.host ? try environment.proxy(for: url) : nil
   }
@@ -67,7 +69,9 @@ public struct NotificationTarget: Sendable {
       of: email == nil ? entry["httpConfig"] ?? .null : entry,
       urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace,
       in: objects)
-    if let path = objects.firstUnlistedPath(credentials.paths.sorted()) { return .needs(path: path) }
+    if let path = objects.firstUnlistedPath(credentials.paths.sorted()) {
+      return .needs(path: path)
+    }
     do throws(DiscoveryError) {
       var settings = ScrapeSettings(interval: .zero)
       try credentials.applyToSettings(&settings)
@@ -95,7 +99,9 @@ public struct NotificationTarget: Sendable {
     }
   }
 
-  private static func makeSMTPSession(_ email: EmailMessage, _ entry: JSONValue, _ credentials: EndpointCredentials)
+  private static func makeSMTPSession(
+    _ email: EmailMessage, _ entry: JSONValue, _ credentials: EndpointCredentials
+  )
     throws(DiscoveryError) -> SMTPSession
   {
     let (username, password) = (entry.stringAtPath("authUsername"), try credentials.password())
@@ -109,7 +115,8 @@ public struct NotificationTarget: Sendable {
       throw DiscoveryError("refusing to send the password without TLS; remove requireTLS: false")
     }
     return SMTPSession(
-      email, encryption: encryption, login: (entry.stringAtPath("authIdentity"), username, password))
+      email, encryption: encryption, login: (entry.stringAtPath("authIdentity"), username, password)
+    )
   }
 }
 

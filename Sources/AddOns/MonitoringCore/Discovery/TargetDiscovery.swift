@@ -28,7 +28,8 @@ public struct TargetDiscovery: Sendable {
     }
     let trusted = ScrapeAnnotatedObject.trustedNamespaces(in: objects)
     for role in [DiscoveryRole.pod, .service] {
-      for object in candidates.objects(role) where ScrapeAnnotatedObject.hasScrapeAnnotation(object) {
+      for object in candidates.objects(role) where ScrapeAnnotatedObject.hasScrapeAnnotation(object)
+      {
         let annotated = ScrapeAnnotatedObject(
           object: object, role: role, isTrusted: trusted.contains(object.namespace))
         addTargets(for: .init(object, kind: role.kind)) { () throws(DiscoveryError) in
@@ -45,7 +46,8 @@ public struct TargetDiscovery: Sendable {
   private mutating func addTargets(
     _ endpoint: MonitorEndpoint, among candidates: ScrapeCandidateFinder, in objects: ClusterObjects
   ) {
-    let subject = DiscoveryProblem.InvolvedObject(endpoint.monitor, kind: endpoint.role.kind + "Monitor")
+    let subject = DiscoveryProblem.InvolvedObject(
+      endpoint.monitor, kind: endpoint.role.kind + "Monitor")
     problems += endpoint.unsupportedFields.map {
       DiscoveryProblem(subject: subject, message: "\($0) is not supported and is ignored")
     }
@@ -63,13 +65,15 @@ public struct TargetDiscovery: Sendable {
   }
 
   private mutating func addTargets(
-    for subject: DiscoveryProblem.InvolvedObject, _ find: () throws(DiscoveryError) -> [ScrapeTarget]
+    for subject: DiscoveryProblem.InvolvedObject,
+    _ find: () throws(DiscoveryError) -> [ScrapeTarget]
   ) {
     do throws(DiscoveryError) {
       var found = try find()
       let used = counts[subject.namespace, default: 0] + found.count
       guard
-        SeriesCapacityQuota.isWithinShare(used: used, free: Self.targetsMax - targets.count - found.count)
+        SeriesCapacityQuota.isWithinShare(
+          used: used, free: Self.targetsMax - targets.count - found.count)
       else {
         throw DiscoveryError(
           "this object's targets would exceed its namespace's share of the cluster's limit of "

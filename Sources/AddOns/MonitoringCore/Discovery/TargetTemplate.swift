@@ -52,7 +52,8 @@ struct TargetTemplate {
     let path = labels["__metrics_path__"].drop { $0 == "/" }
     let text = "\(labels["__scheme__"])://\(labels["__address__"])/\(path)\(query.encoded)"
     guard let url = URL(scraping: text) else {
-      throw DiscoveryError("the scrape URL \(GoStringFormatting.quoted(text)) is not a valid HTTP or HTTPS URL")
+      throw DiscoveryError(
+        "the scrape URL \(GoStringFormatting.quoted(text)) is not a valid HTTP or HTTPS URL")
     }
     return url
   }

@@ -18,7 +18,8 @@ extension QueryAPIRequest {
       buffer.write("# TYPE \(name) untyped\n")
       for (labels, sample) in members.sorted(by: { $0.key < $1.key }) {
         buffer.write(
-          "\(name){\(Self.expositionText(labels))} \(GoFloat.general(sample.value)) \(sample.time)\n")
+          "\(name){\(Self.expositionText(labels))} \(GoFloat.general(sample.value)) \(sample.time)\n"
+        )
       }
     }
     return buffer.take()

@@ -25,15 +25,19 @@ struct QueryAPIRequest {
     if let time = Double(text).flatMap(MillisecondConversion.fromSeconds) { return time }
     if let time = WallTime(rfc3339: text)?.milliseconds ?? Self.extremeTimes[text] { return time }
     let prefix = fallback == nil ? "" : "Invalid time value for '\(name)': "
-    throw BadRequest(name, prefix + "cannot parse \(GoStringFormatting.quoted(text)) to a valid timestamp")
+    throw BadRequest(
+      name, prefix + "cannot parse \(GoStringFormatting.quoted(text)) to a valid timestamp")
   }
 
   /// Reads seconds, or a text such as `1m`, as milliseconds.
   func durationParameter(_ name: String) throws(BadRequest) -> Int64 {
     let text = self[name]
     guard
-      let duration = Double(text).flatMap(MillisecondConversion.fromSeconds) ?? MillisecondConversion.parseDuration(text)
-    else { throw BadRequest(name, "cannot parse \(GoStringFormatting.quoted(text)) to a valid duration") }
+      let duration = Double(text).flatMap(MillisecondConversion.fromSeconds)
+        ?? MillisecondConversion.parseDuration(text)
+    else {
+      throw BadRequest(name, "cannot parse \(GoStringFormatting.quoted(text)) to a valid duration")
+    }
     return duration
   }
 

@@ -70,7 +70,8 @@ public struct Relabeling: Equatable, Sendable {
   /// Returns false if the target or the series is to be dropped.
   fileprivate func apply(to labels: inout Labels) throws(LabelsTooLargeError) -> Bool {
     let parts = sourceLabels.map { labels[$0] }
-    try LabelsTooLargeError.check(bytes: parts.reduce(0) { $0 + $1.utf8.count + separator.utf8.count })
+    try LabelsTooLargeError.check(
+      bytes: parts.reduce(0) { $0 + $1.utf8.count + separator.utf8.count })
     let source = parts.joined(separator: separator)
     switch action {
     case .keep: return regex.matches(source)

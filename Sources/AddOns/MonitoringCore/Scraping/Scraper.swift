@@ -150,7 +150,8 @@ public struct Scraper: Sendable {
       case .stored, nil: break
       case .outOfOrder: report.outOfOrderCount += 1
       case .tooManySeries
-      where target.origin == nil && cache.owningNamespace(at: parsed.cacheIndex) != SeriesCapacityQuota.cluster:
+      where target.origin == nil
+        && cache.owningNamespace(at: parsed.cacheIndex) != SeriesCapacityQuota.cluster:
         report.fullNamespaces.insert(cache.owningNamespace(at: parsed.cacheIndex))
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }

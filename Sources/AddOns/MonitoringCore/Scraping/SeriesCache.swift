@@ -31,8 +31,9 @@ struct SeriesCache {
   }
 
   /// Returns the index of a series' entry, or nil if the series is dropped. The index is valid
-  /// until `endPage`.
-  mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget) throws(ExpositionSyntaxError)
+  /// until `endScrape`.
+  mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget)
+    throws(ExpositionSyntaxError)
     -> Int?
   {
     var entryIndex = lastIndex.map { entries[$0].successor } ?? 0
@@ -47,7 +48,9 @@ struct SeriesCache {
   }
 
   /// Adds an entry. The text is a copy, because a slice would keep the entire response in memory.
-  private mutating func addEntry(_ text: [UInt8], of target: ScrapeTarget) throws(ExpositionSyntaxError) -> Int {
+  private mutating func addEntry(_ text: [UInt8], of target: ScrapeTarget)
+    throws(ExpositionSyntaxError) -> Int
+  {
     let exposed = try SeriesLabelParser.labels(in: text[...])
     let series = try target.storedLabels(for: exposed).map {
       SeriesHandle($0, namespace: target.owningNamespace(of: $0))
@@ -57,7 +60,9 @@ struct SeriesCache {
     return count - 1
   }
 
-  func owningNamespace(at index: Int) -> String { entries[index].series?.namespace ?? SeriesCapacityQuota.cluster }
+  func owningNamespace(at index: Int) -> String {
+    entries[index].series?.namespace ?? SeriesCapacityQuota.cluster
+  }
 
   /// Appends a sample. As in Prometheus, a series whose samples have their own timestamps gets no
   /// stale marker.

@@ -45,7 +45,8 @@ struct SeriesLabelIndex {
     return values.flatMap { matcher.accepts($0.key) == isAccepted ? $0.value : [] }.sorted()
   }
 
-  private static func filterRows(of all: [Int32], in listed: [Int32], are isMember: Bool) -> [Int32] {
+  private static func filterRows(of all: [Int32], in listed: [Int32], are isMember: Bool) -> [Int32]
+  {
     var position = 0
     return all.filter { row in
       while position < listed.count, listed[position] < row { position += 1 }

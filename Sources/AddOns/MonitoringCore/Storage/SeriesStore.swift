@@ -67,7 +67,9 @@ public struct SeriesStore: Core {
     StorageSnapshot(blocks: blocks, heads: sealed.map(\.head) + [writer.head], read: read)
   }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     for event in events {
       switch event {
       case .tick: tick(at: moment, into: &effects)

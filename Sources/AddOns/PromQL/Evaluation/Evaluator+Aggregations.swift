@@ -26,14 +26,17 @@ extension Evaluator {
     case .quantile: return try reduce { values, step in values.quantile(parameter[step]) }
     case .countValues:
       let name = arguments[0].string
-      guard Labels.isValidUnquoted(name: name) else { throw QueryEvaluationError.invalidLabelName(name) }
+      guard Labels.isValidUnquoted(name: name) else {
+        throw QueryEvaluationError.invalidLabelName(name)
+      }
       groups = try groups.flatMap { try split($0.members, key: $0.key, byValueInto: name) }
         .grouped { $0 }
       return try reduce { values, _ in Double(values.count) }
     case .topk, .bottomk:
       let counts = try parameter.map(Self.integerParameter)
       return try groups.flatMap {
-        try topOrBottomSamples(of: $0.members, counts: counts, isDescending: kind == .topk, at: steps)
+        try topOrBottomSamples(
+          of: $0.members, counts: counts, isDescending: kind == .topk, at: steps)
       }
     }
   }

@@ -1,5 +1,7 @@
 extension Evaluator {
-  func evaluateBinaryOperation(_ operation: BinaryOperation, at steps: EvaluationSteps) throws -> [TimeSeries] {
+  func evaluateBinaryOperation(_ operation: BinaryOperation, at steps: EvaluationSteps) throws
+    -> [TimeSeries]
+  {
     let left = try series(of: operation.left, at: steps)
     let right = try series(of: operation.right, at: steps)
     if operation.right.type == .scalar {
@@ -19,7 +21,8 @@ extension Evaluator {
     case .arithmetic, .comparison: try matching.join(left, right)
     case .set(.and): try matching.samples(of: left, matchedIn: right, are: true)
     case .set(.unless): try matching.samples(of: left, matchedIn: right, are: false)
-    case .set(.or): try (left + matching.samples(of: right, matchedIn: left, are: false)).mergedByLabels()
+    case .set(.or):
+      try (left + matching.samples(of: right, matchedIn: left, are: false)).mergedByLabels()
     }
   }
 }

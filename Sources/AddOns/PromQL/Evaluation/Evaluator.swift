@@ -37,7 +37,8 @@ final class Evaluator {
     // The operands have been released by now.
     heldSamples = heldBefore
     try reserveMemory(samples: result.sampleCount)
-    try chargeWork(result.sampleCount * Cost.resultSample + result.count * Cost.series + steps.count)
+    try chargeWork(
+      result.sampleCount * Cost.resultSample + result.count * Cost.series + steps.count)
     return result
   }
 
@@ -51,7 +52,8 @@ final class Evaluator {
   {
     switch expression {
     case .number(let number): Self.scalar(at: steps) { _ in number }
-    case .selector(let matchers, let timing): try evaluateInstantSelector(matchers, timing, at: steps) { $0.value }
+    case .selector(let matchers, let timing):
+      try evaluateInstantSelector(matchers, timing, at: steps) { $0.value }
     case .negation(let operand):
       try series(of: operand, at: steps).withoutNames().mapValues { -$0.value }
     case .binary(let operation): try evaluateBinaryOperation(operation, at: steps)

@@ -56,7 +56,9 @@ struct VectorMatching {
 
   /// Applies the operator to one series and its matching series on the other side. It starts a new
   /// result series whenever the matching series changes, because labels may be copied from it.
-  private func joinSeries(_ series: TimeSeries, with partners: [TimeSeries], _ columns: SamplesByStep) throws
+  private func joinSeries(
+    _ series: TimeSeries, with partners: [TimeSeries], _ columns: SamplesByStep
+  ) throws
     -> [TimeSeries]
   {
     var runs: [TimeSeries] = []

@@ -78,7 +78,8 @@ extension RangeVector {
   fileprivate var layout: ExpressionLayout {
     let length = MillisecondConversion.text(ofDuration: milliseconds)
     switch origin {
-    case .stored(let matchers): return ExpressionLayout("\(matchers.selectorText)[\(length)]\(timing.text)")
+    case .stored(let matchers):
+      return ExpressionLayout("\(matchers.selectorText)[\(length)]\(timing.text)")
     case .subquery(let inner, let step):
       let brackets = "[\(length):\(MillisecondConversion.text(ofDuration: step))]"
       return inner.layout(binding: .max).enclosedBy("", brackets + timing.text)
@@ -97,7 +98,8 @@ extension TimeModifiers {
       }
     guard offsetMilliseconds != 0 else { return anchorText }
     let sign = offsetMilliseconds < 0 ? "-" : ""
-    return "\(anchorText) offset \(sign)\(MillisecondConversion.text(ofDuration: abs(offsetMilliseconds)))"
+    return
+      "\(anchorText) offset \(sign)\(MillisecondConversion.text(ofDuration: abs(offsetMilliseconds)))"
   }
 }
 

@@ -1,10 +1,12 @@
 extension Evaluator {
-  func evaluateCall(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps) throws
+  func evaluateCall(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps)
+    throws
     -> [TimeSeries]
   {
     switch function.body {
     case .ofValue(let value): try evaluateValueFunction(arguments, at: steps, by: value)
-    case .ofWindow(let effort, let value): try evaluateWindowFunction(arguments, effort, at: steps, by: value)
+    case .ofWindow(let effort, let value):
+      try evaluateWindowFunction(arguments, effort, at: steps, by: value)
     case .time: Self.scalar(at: steps) { $0.inSeconds }
     case .pi: Self.scalar(at: steps) { _ in .pi }
     case .vector: try series(of: arguments[0], at: steps)
@@ -73,10 +75,12 @@ extension Evaluator {
     guard case .selector(let matchers, let timing) = vector else {
       return try series(of: vector, at: steps).mapValues { $0.time.inSeconds }
     }
-    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues { $0.value }
+    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues
+    { $0.value }
   }
 
-  private func evaluateAbsent(of vector: QueryExpression, at steps: EvaluationSteps) throws -> [TimeSeries]
+  private func evaluateAbsent(of vector: QueryExpression, at steps: EvaluationSteps) throws
+    -> [TimeSeries]
   {
     let present =
       vector.type == .matrix

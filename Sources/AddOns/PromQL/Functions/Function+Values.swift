@@ -72,7 +72,9 @@ extension Function {
   /// Returns a date function. A value that is not a valid time gives NaN.
   private static func dateFunction(_ part: @escaping @Sendable (WallTime) -> Int) -> Function {
     let body = Implementation.ofValue { seconds, _ in
-      guard let time = MillisecondConversion.fromSeconds(seconds.rounded(.towardZero)) else { return .nan }
+      guard let time = MillisecondConversion.fromSeconds(seconds.rounded(.towardZero)) else {
+        return .nan
+      }
       return Double(part(WallTime(milliseconds: time)))
     }
     return Function([.vector], counts: 0...1, body)

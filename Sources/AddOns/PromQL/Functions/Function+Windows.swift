@@ -30,7 +30,9 @@ extension Function {
   private static let smoothing = Function(
     [.matrix, .scalar, .scalar], .ofWindow(.linear) { try $0.smoothed(by: $1[0], trend: $1[1]) })
 
-  private static func windowFunction(_ effort: Complexity, _ value: @escaping @Sendable (SampleWindow) -> Double?)
+  private static func windowFunction(
+    _ effort: Complexity, _ value: @escaping @Sendable (SampleWindow) -> Double?
+  )
     -> Function
   {
     Function([.matrix], .ofWindow(effort) { window, _ in value(window) })

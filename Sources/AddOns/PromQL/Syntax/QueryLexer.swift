@@ -41,7 +41,9 @@ struct QueryLexer {
     let first = text[offset]
     if "\"'`".utf8.contains(first) { return scanString() }
     let isFraction = first == UInt8(ascii: ".") && text[(offset + 1)...].first?.isDigit == true
-    if first.isDigit || isFraction { return isInBraces ? scanPunctuation() : scanNumberOrDuration() }
+    if first.isDigit || isFraction {
+      return isInBraces ? scanPunctuation() : scanNumberOrDuration()
+    }
     let (start, allowsColons) = (offset, !isInBraces && !isInBrackets)
     skip { $0.isWordPart || (allowsColons && $0 == UInt8(ascii: ":")) }
     return switch scannedText(since: start).lowercased() {

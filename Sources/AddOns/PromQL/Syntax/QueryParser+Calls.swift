@@ -21,10 +21,13 @@ extension QueryParser {
       let type = function.parameters[min(index, function.parameters.count - 1)]
       try check(argument, is: type, in: "call to function \(quoted)")
     }
-    return try makeNode(.call(function, arguments.map(\.expression)), at: name.offset, over: arguments)
+    return try makeNode(
+      .call(function, arguments.map(\.expression)), at: name.offset, over: arguments)
   }
 
-  mutating func parseAggregation(_ kind: Aggregation.Kind, at offset: Int) throws(ParseError) -> Node {
+  mutating func parseAggregation(_ kind: Aggregation.Kind, at offset: Int) throws(ParseError)
+    -> Node
+  {
     var grouping = try parseGrouping(only: "by", allBut: "without")
     let arguments = try parseArguments(in: "aggregation")
     if grouping == nil { grouping = try self.parseGrouping(only: "by", allBut: "without") }

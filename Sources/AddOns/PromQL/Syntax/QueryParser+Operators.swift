@@ -1,7 +1,8 @@
 import Base
 
 extension QueryParser {
-  mutating func parseBinaryOperation(_ kind: BinaryOperation.Kind, left: Node) throws(ParseError) -> Node
+  mutating func parseBinaryOperation(_ kind: BinaryOperation.Kind, left: Node) throws(ParseError)
+    -> Node
   {
     let offset = advance().offset
     let modifiers = try parseModifiers()
@@ -43,7 +44,9 @@ extension QueryParser {
     try expect("(", in: context)
     var names: [String] = []
     while !consume(")") {
-      guard let name = parseLabelName() else { throw unexpectedTokenError(in: context, expected: "label") }
+      guard let name = parseLabelName() else {
+        throw unexpectedTokenError(in: context, expected: "label")
+      }
       names.append(name)
       guard consume(",") || token.text == ")" else {
         throw unexpectedTokenError(in: context, expected: #""," or ")""#)

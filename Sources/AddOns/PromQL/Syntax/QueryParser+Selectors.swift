@@ -8,7 +8,8 @@ extension QueryParser {
   mutating func parseVectorSelector(name: QueryToken?, at offset: Int) throws(ParseError) -> Node {
     let matchers = try parseMatchers(name: name)
     if let name, let second = matchers.dropFirst().first(where: { $0.name == Labels.metricName }) {
-      let both = "\(GoStringFormatting.quoted(name.text)) or \(GoStringFormatting.quoted(second.value))"
+      let both =
+        "\(GoStringFormatting.quoted(name.text)) or \(GoStringFormatting.quoted(second.value))"
       throw makeError("metric name must not be set twice: \(both)", at: offset)
     }
     guard matchers.contains(where: { !$0.accepts("") }) else {
@@ -19,7 +20,9 @@ extension QueryParser {
 
   mutating func parseMatchers(name: QueryToken?) throws(ParseError) -> [LabelMatcher] {
     var matchers: [LabelMatcher] = []
-    if let name { matchers = [try compileMatcher(Labels.metricName, .equals, name.text, at: name.offset)] }
+    if let name {
+      matchers = [try compileMatcher(Labels.metricName, .equals, name.text, at: name.offset)]
+    }
     guard consume("{") else { return matchers }
     while !consume("}") {
       matchers.append(try parseMatcher())

@@ -22,11 +22,14 @@ extension QueryParser {
     if case .number(let seconds) = token.kind {
       milliseconds = MillisecondConversion.fromSeconds(seconds)
     } else {
-      guard token.kind == .duration else { throw unexpectedTokenError(in: context, expected: "duration") }
+      guard token.kind == .duration else {
+        throw unexpectedTokenError(in: context, expected: "duration")
+      }
       milliseconds = MillisecondConversion.parseDuration(token.text)
     }
     guard let milliseconds else {
-      throw makeError("not a valid duration string: \(GoStringFormatting.quoted(token.text))", at: token.offset)
+      throw makeError(
+        "not a valid duration string: \(GoStringFormatting.quoted(token.text))", at: token.offset)
     }
     guard milliseconds > 0 else {
       throw makeError("duration must be greater than 0", at: token.offset)
@@ -38,7 +41,8 @@ extension QueryParser {
   private mutating func parseRangeOrSubquery(after inner: Node) throws(ParseError) -> Node {
     let bracket = advance()
     let milliseconds = try parseDuration(in: "subquery or range")
-    let origin = consume(":") ? try parseSubquery(of: inner) : try parseRange(of: inner, at: bracket.offset)
+    let origin =
+      consume(":") ? try parseSubquery(of: inner) : try parseRange(of: inner, at: bracket.offset)
     let range = RangeVector(origin: origin, milliseconds: milliseconds)
     return try makeNode(.window(range), at: inner.offset, over: [inner])
   }
@@ -58,7 +62,9 @@ extension QueryParser {
   private mutating func parseRange(of inner: Node, at offset: Int) throws(ParseError)
     -> RangeVector.Origin
   {
-    guard consume("]") else { throw unexpectedTokenError(in: "subquery or range", expected: #"":" or "]""#) }
+    guard consume("]") else {
+      throw unexpectedTokenError(in: "subquery or range", expected: #"":" or "]""#)
+    }
     guard case .selector(let matchers, let timing) = inner.expression, !inner.isInParentheses else {
       throw makeError("ranges only allowed for vector selectors", at: offset)
     }
@@ -83,7 +89,9 @@ extension QueryParser {
     return .window(range)
   }
 
-  private mutating func readModifier(into timing: inout TimeModifiers, at offset: Int) throws(ParseError) {
+  private mutating func readModifier(into timing: inout TimeModifiers, at offset: Int)
+    throws(ParseError)
+  {
     if advance().text == "@" {
       guard timing.anchor == nil else {
         throw makeError("@ <timestamp> may not be set multiple times", at: offset)
@@ -97,9 +105,14 @@ extension QueryParser {
     }
   }
 
-  private mutating func parseAtModifier(at offset: Int) throws(ParseError) -> TimeModifiers.AtModifier {
-    for (name, anchor) in [("start", TimeModifiers.AtModifier.start), ("end", .end)] where consume(name) {
-      guard consume("("), consume(")") else { throw unexpectedTokenError(in: "@", expected: "timestamp") }
+  private mutating func parseAtModifier(at offset: Int) throws(ParseError)
+    -> TimeModifiers.AtModifier
+  {
+    for (name, anchor) in [("start", TimeModifiers.AtModifier.start), ("end", .end)]
+    where consume(name) {
+      guard consume("("), consume(")") else {
+        throw unexpectedTokenError(in: "@", expected: "timestamp")
+      }
       return anchor
     }
     let sign = parseSign()
@@ -107,7 +120,8 @@ extension QueryParser {
       throw unexpectedTokenError(in: "@", expected: "timestamp")
     }
     guard let time = MillisecondConversion.fromSeconds(seconds) else {
-      throw makeError("timestamp out of bounds for @ modifier: \(GoFloat.fixed(seconds))", at: offset)
+      throw makeError(
+        "timestamp out of bounds for @ modifier: \(GoFloat.fixed(seconds))", at: offset)
     }
     advance()
     return .time(sign * time)

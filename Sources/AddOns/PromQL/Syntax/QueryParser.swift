@@ -53,7 +53,9 @@ struct QueryParser {
   }
 
   private mutating func parseSignedOperand() throws(ParseError) -> Node {
-    guard token.text == "-" || token.text == "+" else { return try parsePostfixModifiers(try parseOperand()) }
+    guard token.text == "-" || token.text == "+" else {
+      return try parsePostfixModifiers(try parseOperand())
+    }
     let sign = advance()
     let operand = try parseExpression(precedence: BinaryOperation.Kind.powerPrecedence)
     let type = operand.expression.type
@@ -72,7 +74,8 @@ struct QueryParser {
     case .number(let number): return Node(expression: .number(number), offset: advance().offset)
     case .string(let text): return Node(expression: .text(text), offset: advance().offset)
     case .duration:
-      return Node(expression: .number(try parseDuration(in: "expression").inSeconds), offset: offset)
+      return Node(
+        expression: .number(try parseDuration(in: "expression").inSeconds), offset: offset)
     case .word:
       let name = advance()
       if let kind = Aggregation.Kind(rawValue: name.spelling),
@@ -80,7 +83,8 @@ struct QueryParser {
       {
         return try parseAggregation(kind, at: offset)
       }
-      return token.text == "(" ? try parseCall(name) : try parseVectorSelector(name: name, at: offset)
+      return token.text == "("
+        ? try parseCall(name) : try parseVectorSelector(name: name, at: offset)
     case .sign, .end, .invalid:
       if token.text == "{" { return try parseVectorSelector(name: nil, at: offset) }
       try expect("(")
@@ -93,7 +97,8 @@ struct QueryParser {
 
   /// Creates a node, and throws if the tree is too deep. A chain of operators increases the depth
   /// even without parentheses.
-  func makeNode(_ expression: QueryExpression, at offset: Int, over children: [Node]) throws(ParseError)
+  func makeNode(_ expression: QueryExpression, at offset: Int, over children: [Node])
+    throws(ParseError)
     -> Node
   {
     let depth = 1 + (children.map(\.depth).max() ?? 0)
@@ -125,7 +130,8 @@ struct QueryParser {
 
   mutating func expect(_ sign: String, in context: String? = nil) throws(ParseError) {
     guard !consume(sign) else { return }
-    throw unexpectedTokenError(in: context, expected: context == nil ? nil : GoStringFormatting.quoted(sign))
+    throw unexpectedTokenError(
+      in: context, expected: context == nil ? nil : GoStringFormatting.quoted(sign))
   }
 
   func unexpectedTokenError(in context: String? = nil, expected: String? = nil) -> ParseError {

@@ -32,7 +32,8 @@ struct QueryToken: CustomStringConvertible {
     case .end: "end of input"
     case .word where Self.keywords.contains(spelling): "<\(text)>"
     case .word where Aggregation.Kind(rawValue: spelling) != nil: "<aggr:\(text)>"
-    case .word: (text.contains(":") ? "metric identifier " : "identifier ") + GoStringFormatting.quoted(text)
+    case .word:
+      (text.contains(":") ? "metric identifier " : "identifier ") + GoStringFormatting.quoted(text)
     case .number: "number \(quoted)"
     case .duration: "duration \(quoted)"
     case .string: "string \(quoted)"

@@ -72,7 +72,9 @@ struct TemplateFunction: Sendable {
     "toLower": withStringArgument { $0.lowercased() },
     "title": withStringArgument(titleCased),
     "safeHtml": withStringArgument { $0 },
-    "stripPort": withStringArgument { try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0) },
+    "stripPort": withStringArgument {
+      try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0)
+    },
     "stripDomain": withStringArgument(withoutDomain),
     "match": withArguments(2) {
       .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText())))
@@ -124,7 +126,9 @@ struct TemplateFunction: Sendable {
     TemplateFunction(argumentCounts: count...argumentsMax, body: .plain(body))
   }
 
-  private static func withNumberArgument(_ body: @escaping @Sendable (Double) -> String) -> TemplateFunction {
+  private static func withNumberArgument(_ body: @escaping @Sendable (Double) -> String)
+    -> TemplateFunction
+  {
     withArguments(1) { .text(body(try $0[0].asNumber())) }
   }
 

@@ -84,7 +84,9 @@ struct TemplateParser {
     return consume("|") ? try parseCommands(depth: depth + 1, input: term) : term
   }
 
-  private var isAtEndOfCommand: Bool { peekWord() == "|" || peekWord() == "}}" || peekWord().hasPrefix(")") }
+  private var isAtEndOfCommand: Bool {
+    peekWord() == "|" || peekWord() == "}}" || peekWord().hasPrefix(")")
+  }
 
   private mutating func parseArguments(depth: Int, input: Template.Term?) throws(TemplateError)
     -> [Template.Term]
@@ -101,7 +103,8 @@ struct TemplateParser {
     guard !isAtEndOfCommand, case .fields(let base, let names) = term, let name = names.last,
       let method = TemplateFunction.methods[name]
     else { return term }
-    return .call(name, method, try parseArguments(depth: depth, input: .fields(base, names.dropLast())))
+    return .call(
+      name, method, try parseArguments(depth: depth, input: .fields(base, names.dropLast())))
   }
 
   private mutating func parseOperand(depth: Int) throws(TemplateError) -> Template.Term {
@@ -134,7 +137,9 @@ struct TemplateParser {
 
   /// Consumes the next word, such as `.Labels.job`, and returns a term that accesses those fields
   /// of `term`.
-  private mutating func parseFieldAccess(of term: Template.Term) throws(TemplateError) -> Template.Term {
+  private mutating func parseFieldAccess(of term: Template.Term) throws(TemplateError)
+    -> Template.Term
+  {
     let parts = peekWord().split(byte: ".", omittingEmptySubsequences: false)
     let names = parts.dropFirst().map(String.init)
     guard names.allSatisfy({ Labels.isValidUnquoted(name: $0) }) else { throw unexpected }

@@ -105,7 +105,9 @@ public struct ExactString: Hashable, Comparable, ExpressibleByStringLiteral, Sen
 
   public init(stringLiteral string: String) { self.string = string }
 
-  public static func == (left: Self, right: Self) -> Bool { left.string.hasSameBytes(of: right.string) }
+  public static func == (left: Self, right: Self) -> Bool {
+    left.string.hasSameBytes(of: right.string)
+  }
 
   public static func < (left: Self, right: Self) -> Bool {
     left.string.compareBytes(to: right.string) < 0

@@ -46,7 +46,9 @@ public struct FlagSet: Sendable {
   ) {
     precondition(find(name) == nil, "flag declared twice")
     precondition(letter == nil || find(letter: letter) == nil, "letter declared twice")
-    if let expected = FlagValueParser.validationError(of: defaultText, as: kind), !defaultText.isEmpty {
+    if let expected = FlagValueParser.validationError(of: defaultText, as: kind),
+      !defaultText.isEmpty
+    {
       preconditionFailure("default of --\(name) is not \(expected)")
     }
     flags.append(
@@ -82,7 +84,8 @@ public struct FlagSet: Sendable {
         value = "true"
       } else {
         guard position < arguments.count else {
-          throw .missingValue(flag: flag.name, expected: FlagValueParser.expectedValueDescription(of: flag.kind))
+          throw .missingValue(
+            flag: flag.name, expected: FlagValueParser.expectedValueDescription(of: flag.kind))
         }
         value = arguments[position]
         position += 1

@@ -18,7 +18,9 @@ public struct Deque<Element> {
   public subscript(position: Int) -> Element {
     get {
       precondition(position >= 0 && position < count, "position out of range")
-      guard let element = slots[slotIndex(position)] else { preconditionFailure("empty slot in use") }
+      guard let element = slots[slotIndex(position)] else {
+        preconditionFailure("empty slot in use")
+      }
       return element
     }
     _modify {

@@ -99,7 +99,8 @@ public struct KeyTree: ~Copyable {
 
   private mutating func set(unsafe key: UnsafeRawBufferPointer, to value: UInt64) -> UInt64? {
     // The ancestors' counts do not change if the entry's `uncounted` bit stays the same.
-    if let entry = unsafe hints.valuePointer(of: key), unsafe (entry.pointee ^ value) & Self.uncounted == 0
+    if let entry = unsafe hints.valuePointer(of: key),
+      unsafe (entry.pointee ^ value) & Self.uncounted == 0
     {
       defer { unsafe entry.pointee = value }
       return unsafe entry.pointee
@@ -198,7 +199,7 @@ public struct KeyTree: ~Copyable {
     return false
   }
 
-  /// Returns a copy of the cursor's next key after `read` returned true, or nil at the end.
+  /// Returns a copy of the cursor's next key after `readValues` returned true, or nil at the end.
   public func key(at cursor: Cursor) -> Bytes? {
     precondition(cursor.generation == generation, "the tree changed under a cursor")
     guard let leaf = cursor.leaf, cursor.position < leaf.count else { return nil }

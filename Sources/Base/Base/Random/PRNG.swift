@@ -16,7 +16,9 @@ public struct PRNG: RandomNumberGenerator, Sendable {
   }
 
   public mutating func next() -> UInt64 {
-    func rotateLeft(_ value: UInt64, _ bits: UInt64) -> UInt64 { value << bits | value >> (64 - bits) }
+    func rotateLeft(_ value: UInt64, _ bits: UInt64) -> UInt64 {
+      value << bits | value >> (64 - bits)
+    }
     let result = rotateLeft(state.1 &* 5, 7) &* 9
     let shifted = state.1 << 17
     state.2 ^= state.0

@@ -12,7 +12,8 @@ extension WallTime {
   public init?(rfc3339 text: String) {
     var digits = DateScanner(Array(text.utf8))
     guard let year = digits.readDigits(4), digits.consume("-"), let month = digits.readDigits(2),
-      digits.consume("-"), let day = digits.readDigits(2), digits.consume("T") || digits.consume("t"),
+      digits.consume("-"), let day = digits.readDigits(2),
+      digits.consume("T") || digits.consume("t"),
       let hour = digits.readDigits(2), digits.consume(":"), let minute = digits.readDigits(2),
       digits.consume(":"), let second = digits.readDigits(2), (1...12).contains(month),
       (1...Self.days(inMonth: month, of: year)).contains(day), hour < 24, minute < 60, second <= 60
@@ -23,7 +24,8 @@ extension WallTime {
       milliseconds = fraction
     }
     guard let offsetMinutes = digits.readZoneOffsetMinutes(), digits.isAtEnd else { return nil }
-    let minutes = (Self.daysSinceEpoch(toYear: year, month: month, day: day) * 24 + hour) * 60 + minute
+    let minutes =
+      (Self.daysSinceEpoch(toYear: year, month: month, day: day) * 24 + hour) * 60 + minute
     let seconds = (minutes - offsetMinutes) * 60 + min(second, 59)
     self.init(milliseconds: seconds * 1000 + milliseconds)
   }
@@ -90,7 +92,8 @@ private struct DateScanner {
   mutating func readZoneOffsetMinutes() -> Int64? {
     if consume("Z") || consume("z") { return 0 }
     let isWest = consume("-")
-    guard isWest || consume("+"), let hours = readDigits(2), consume(":"), let minutes = readDigits(2),
+    guard isWest || consume("+"), let hours = readDigits(2), consume(":"),
+      let minutes = readDigits(2),
       hours < 24, minutes < 60
     else { return nil }
     return (hours * 60 + minutes) * (isWest ? -1 : 1)

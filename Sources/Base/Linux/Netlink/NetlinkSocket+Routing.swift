@@ -70,6 +70,8 @@ extension NetlinkSocket {
   }
 
   private mutating func mtu(ofLink index: UInt32) throws(Errno) -> UInt32 {
-    min(try reply(to: NetworkLink.getRequest(index: index), NetworkLink.init).mtu, Self.packetBytesMax)
+    min(
+      try reply(to: NetworkLink.getRequest(index: index), NetworkLink.init).mtu, Self.packetBytesMax
+    )
   }
 }

@@ -34,7 +34,8 @@ public struct NetlinkSocket: ~Copyable {
 
   /// Sends a batch of any size in one datagram, as a transaction of nftables requires, and throws
   /// the first error that is not `ignored`.
-  public mutating func sendBatch(_ batch: NetlinkBatch, ignoring ignored: [Errno] = []) throws(Errno)
+  public mutating func sendBatch(_ batch: NetlinkBatch, ignoring ignored: [Errno] = [])
+    throws(Errno)
   {
     guard !batch.isEmpty else { return }
     try send(batch.bytes)
@@ -174,7 +175,9 @@ public struct NetlinkSocket: ~Copyable {
     return Errno(rawValue: code, explanation: try mappingDecodeErrors(message.extendedErrorMessage))
   }
 
-  private static func mappingDecodeErrors<Value>(_ decode: () throws -> Value) throws(Errno) -> Value {
+  private static func mappingDecodeErrors<Value>(_ decode: () throws -> Value) throws(Errno)
+    -> Value
+  {
     do {
       return try decode()
     } catch {

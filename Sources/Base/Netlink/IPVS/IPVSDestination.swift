@@ -35,20 +35,25 @@ public struct IPVSDestination: Hashable, Sendable {
     self.connections = connections
   }
 
-  /// Decodes a reply to `IPVSFamily.listDestinations`.
+  /// Decodes a reply to `IPVSRequestBuilder.listDestinationsRequest`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
-    let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute).nestedAttributes()
+    let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute)
+      .nestedAttributes()
     func requiredNumber(_ field: UInt16) throws(NetlinkError) -> UInt32 {
       try fields.requiredAttribute(field).number()
     }
-    guard let family = IPFamily(number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self))
+    guard
+      let family = IPFamily(
+        number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self))
     else {
       throw .malformed
     }
     endpoint = try fields.endpoint(family, address: AttributeType.address, port: AttributeType.port)
     weight = try requiredNumber(AttributeType.weight)
     isTranslated = try requiredNumber(AttributeType.method) == Self.translationMethod
-    connections = try Int(requiredNumber(AttributeType.activeConnections)) + Int(requiredNumber(AttributeType.inactiveConnections))
+    connections =
+      try Int(requiredNumber(AttributeType.activeConnections))
+      + Int(requiredNumber(AttributeType.inactiveConnections))
   }
 
   /// Encodes a destination. Without a weight, encodes only the fields that identify it.

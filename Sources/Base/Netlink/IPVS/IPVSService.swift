@@ -69,16 +69,21 @@ public struct IPVSService: Equatable, Sendable {
     self.persistenceSeconds = persistenceSeconds
   }
 
-  /// Decodes a reply to `IPVSFamily.listServices`. Returns nil for a firewall mark service.
+  /// Decodes a reply to `IPVSRequestBuilder.listServices`. Returns nil for a firewall mark service.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
-    let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute).nestedAttributes()
-    guard let family = IPFamily(number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self)),
+    let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute)
+      .nestedAttributes()
+    guard
+      let family = IPFamily(
+        number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self)),
       let number = try fields[type: AttributeType.transport]?.number(UInt16.self),
       let transport = UInt8(exactly: number).flatMap(IPProtocol.init(rawValue:))
     else { return nil }
     let all = Flags(rawValue: try fields.requiredAttribute(AttributeType.flags).number())
     let seconds = try fields.requiredAttribute(AttributeType.timeout).number(UInt32.self)
-    key = Key(try fields.endpoint(family, address: AttributeType.address, port: AttributeType.port), transport)
+    key = Key(
+      try fields.endpoint(family, address: AttributeType.address, port: AttributeType.port),
+      transport)
     scheduler = try fields.requiredAttribute(AttributeType.scheduler).text
     flags = all.subtracting([.persistent, .listed])
     persistenceSeconds = all.contains(.persistent) ? seconds : nil

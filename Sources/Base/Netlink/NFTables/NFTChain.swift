@@ -50,9 +50,12 @@ public struct NFTChain: Equatable, Sendable {
     }
   }
 
-  private func baseChainAttributes(type: String, _ hook: Hook, _ priority: Int32) -> [NetlinkAttribute] {
+  private func baseChainAttributes(type: String, _ hook: Hook, _ priority: Int32)
+    -> [NetlinkAttribute]
+  {
     let hookFields: [NetlinkAttribute] = [
-      .init(AttributeType.hookNumber, word: hook.rawValue), .init(AttributeType.hookPriority, word: priority),
+      .init(AttributeType.hookNumber, word: hook.rawValue),
+      .init(AttributeType.hookPriority, word: priority),
     ]
     return [
       .init(AttributeType.name, text: name), .init(AttributeType.hook, nesting: hookFields),

@@ -81,7 +81,9 @@ public struct NFTElement: Hashable, Sendable {
     return try items.map { item throws(NetlinkError) in
       let fields = try item.nestedAttributes()
       guard let key = fields[type: AttributeType.key] else { throw .malformed }
-      guard let value = fields[type: AttributeType.value] else { return NFTElement(try NFTTuple(key)) }
+      guard let value = fields[type: AttributeType.value] else {
+        return NFTElement(try NFTTuple(key))
+      }
       return NFTElement(try NFTTuple(key), try NFTTuple(value))
     }
   }

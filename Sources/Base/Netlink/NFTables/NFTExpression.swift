@@ -52,9 +52,13 @@ struct NFTExpression {
 
   static let randomGenerator: UInt32 = 1
 
-  static func loadConstant(_ value: [UInt8]) -> Self { Self("immediate", [1: first], [dataAttribute(2, value)]) }
+  static func loadConstant(_ value: [UInt8]) -> Self {
+    Self("immediate", [1: first], [dataAttribute(2, value)])
+  }
 
-  static func loadPayload(_ header: PayloadBase, offset: UInt32, count: Int, into index: Int) -> Self {
+  static func loadPayload(_ header: PayloadBase, offset: UInt32, count: Int, into index: Int)
+    -> Self
+  {
     Self("payload", [1: registerNumber(index), 2: header.rawValue, 3: offset, 4: UInt32(count)])
   }
 
@@ -97,7 +101,8 @@ struct NFTExpression {
   static func mask(_ mask: [UInt8]) -> Self {
     let flippedBits = [UInt8](repeating: 0, count: mask.count)
     return Self(
-      "bitwise", [1: first, 2: first, 3: UInt32(mask.count)], [dataAttribute(4, mask), dataAttribute(5, flippedBits)])
+      "bitwise", [1: first, 2: first, 3: UInt32(mask.count)],
+      [dataAttribute(4, mask), dataAttribute(5, flippedBits)])
   }
 
   static func compare(_ relation: ComparisonOperator, _ value: some FixedWidthInteger) -> Self {
@@ -153,7 +158,8 @@ struct NFTExpression {
   ) -> Self {
     let milliseconds = UInt64(seconds) * 1000
     let value =
-      set.value.isEmpty ? [] : [NetlinkAttribute(5, word: registerNumber(set.key.registerCount(family)))]
+      set.value.isEmpty
+      ? [] : [NetlinkAttribute(5, word: registerNumber(set.key.registerCount(family)))]
     let timeout = NetlinkAttribute(6, number: milliseconds.byteSwapped)
     let nested = match.map { [NetlinkAttribute(7, nesting: $0.attributes)] } ?? []
     return Self(
@@ -180,18 +186,26 @@ struct NFTExpression {
     let (destination, port) = (UInt32(1), registerNumber(family.addressBytes / 4))
     return Self(
       "nat",
-      [1: destination, 2: UInt32(family.number), 3: first, 5: port, 7: NATRangeFlag.address | NATRangeFlag.port])
+      [
+        1: destination, 2: UInt32(family.number), 3: first, 5: port,
+        7: NATRangeFlag.address | NATRangeFlag.port,
+      ])
   }
 
   static func destinationAddressNAT(_ family: IPFamily) -> Self {
     let destination: UInt32 = 1
-    return Self("nat", [1: destination, 2: UInt32(family.number), 3: first, 7: NATRangeFlag.address])
+    return Self(
+      "nat", [1: destination, 2: UInt32(family.number), 3: first, 7: NATRangeFlag.address])
   }
 
   static func sourceNAT(_ family: IPFamily) -> Self {
     let source: UInt32 = 0
     return Self(
-      "nat", [1: source, 2: UInt32(family.number), 3: first, 7: NATRangeFlag.address | NATRangeFlag.randomPort])
+      "nat",
+      [
+        1: source, 2: UInt32(family.number), 3: first,
+        7: NATRangeFlag.address | NATRangeFlag.randomPort,
+      ])
   }
 
   static var masquerade: Self { Self("masq", [1: NATRangeFlag.randomPort]) }

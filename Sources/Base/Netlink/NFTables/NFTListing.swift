@@ -33,7 +33,8 @@ public struct NFTListing {
       } else if type == .newChain, let name = fields[type: NFTChain.AttributeType.name] {
         chains[name.text] = fields
       } else if type == .newRule, let chain = fields[type: NFTChain.RuleAttributeType.chain] {
-        let expressions = try fields[type: NFTChain.RuleAttributeType.expressions]?.nestedAttributes() ?? []
+        let expressions =
+          try fields[type: NFTChain.RuleAttributeType.expressions]?.nestedAttributes() ?? []
         rules[chain.text, default: []].append(expressions)
       }
     }
@@ -46,7 +47,8 @@ public struct NFTListing {
   /// - Throws: An error if the kernel's attributes cannot be read.
   public func changes(toward layout: NFTLayout) throws(NetlinkError) -> [NFTChange]? {
     if hasFlags { return nil }
-    for set in layout.sets where try sets[set.name]?.includesAll(set.declarationAttributes(family)) == false {
+    for set in layout.sets
+    where try sets[set.name]?.includesAll(set.declarationAttributes(family)) == false {
       return nil
     }
     var intact: Set<String> = []

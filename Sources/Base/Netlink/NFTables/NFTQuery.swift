@@ -25,10 +25,12 @@ public enum NFTQuery {
     [.getSet, .getChain, .getRule].map { makeRequest($0, table: table, family, flags: .dump) }
   }
 
-  public static func elementsRequest(of set: String, in table: String, family: IPFamily) -> NetlinkMessage
+  public static func elementsRequest(of set: String, in table: String, family: IPFamily)
+    -> NetlinkMessage
   {
     makeRequest(
-      .getElements, table: table, family, flags: .dump, [.init(NFTElement.AttributeType.listSet, text: set)]
+      .getElements, table: table, family, flags: .dump,
+      [.init(NFTElement.AttributeType.listSet, text: set)]
     )
   }
 

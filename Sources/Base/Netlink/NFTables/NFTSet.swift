@@ -38,7 +38,8 @@ public struct NFTSet: Hashable, Sendable {
     isDynamic: Bool = false
   ) {
     precondition(
-      max(key.registerCount(.v6), value.registerCount(.v6)) <= NFTTuple.countMax, "too many fields for a tuple")
+      max(key.registerCount(.v6), value.registerCount(.v6)) <= NFTTuple.countMax,
+      "too many fields for a tuple")
     self.name = name
     self.key = key
     self.value = value
@@ -55,12 +56,15 @@ public struct NFTSet: Hashable, Sendable {
     ]
     if !value.isEmpty {
       flags |= Flag.map
-      fields.append(.init(AttributeType.valueType, word: NFTTypeMetadata.concatenatedType(of: value, family)))
+      fields.append(
+        .init(AttributeType.valueType, word: NFTTypeMetadata.concatenatedType(of: value, family)))
       fields.append(.init(AttributeType.valueLength, word: 4 * value.registerCount(family)))
     }
     if let capacity {
       fields.append(
-        .init(AttributeType.description, nesting: [.init(AttributeType.descriptionSize, word: capacity)]))
+        .init(
+          AttributeType.description, nesting: [.init(AttributeType.descriptionSize, word: capacity)]
+        ))
     }
     return fields + [.init(AttributeType.flags, word: flags)]
   }

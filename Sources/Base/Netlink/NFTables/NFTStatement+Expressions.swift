@@ -20,7 +20,8 @@ extension NFTStatement {
       [NFTField.destinationPort.loadExpression(family), .compare(.equal, port.byteSwapped)]
     case .destinationPorts(let ports):
       [
-        NFTField.destinationPort.loadExpression(family), .compare(.atLeast, ports.lowerBound.byteSwapped),
+        NFTField.destinationPort.loadExpression(family),
+        .compare(.atLeast, ports.lowerBound.byteSwapped),
         .compare(.atMost, ports.upperBound.byteSwapped),
       ]
     case .connection(let state):
@@ -39,7 +40,8 @@ extension NFTStatement {
       (key + set.value).loadExpressions(family) + [.modifySet(set, .delete, seconds: 0, family)]
     case .rewriteDestination(let key, let map):
       key.loadExpressions(family) + [.lookUp(in: map), .storeDestination(family)]
-    case .restoreDestination: [NFTField.originalAddress.loadExpression(family), .storeDestination(family)]
+    case .restoreDestination:
+      [NFTField.originalAddress.loadExpression(family), .storeDestination(family)]
     case .translateDestination(let key, let map):
       key.loadExpressions(family) + [.lookUp(in: map), .destinationNAT(family)]
     case .keepDestination:
@@ -69,7 +71,8 @@ extension NFTField {
   {
     func loadAddress(_ side: NFTExpression.AddressSide) -> NFTExpression {
       let count = prefixBytes ?? family.addressBytes
-      return .loadPayload(.network, offset: family.addressOffset(of: side), count: count, into: index)
+      return .loadPayload(
+        .network, offset: family.addressOffset(of: side), count: count, into: index)
     }
     return switch self {
     case .sourceAddress: loadAddress(.source)
@@ -84,13 +87,18 @@ extension NFTField {
   }
 
   /// A prefix of whole bytes needs no mask: only these bytes are compared.
-  fileprivate func comparisonExpressions(_ relation: NFTExpression.ComparisonOperator, _ range: IPRange)
+  fileprivate func comparisonExpressions(
+    _ relation: NFTExpression.ComparisonOperator, _ range: IPRange
+  )
     -> [NFTExpression]
   {
     let first = range.first.octets
     let (bytes, remainingBits) = Int(range.prefixLength).quotientAndRemainder(dividingBy: 8)
     if bytes > 0, remainingBits == 0 {
-      return [loadExpression(range.family, prefixBytes: bytes), .compare(relation, Array(first[..<bytes]))]
+      return [
+        loadExpression(range.family, prefixBytes: bytes),
+        .compare(relation, Array(first[..<bytes])),
+      ]
     }
     return [loadExpression(range.family), .mask(range.mask.octets), .compare(relation, first)]
   }

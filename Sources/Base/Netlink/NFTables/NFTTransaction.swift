@@ -32,7 +32,8 @@ public struct NFTTransaction {
         NFTSet.AttributeType.userData, bytes: NFTTypeMetadata.userData(of: set, family))
       let fields = set.declarationAttributes(family) + [id, userData]
       writeMessage(.newSet, [.create, .exclusive]) { $0.write(fields) }
-    case .deleteSet(let name): writeMessage(.deleteSet) { $0.writeAttribute(NFTSet.AttributeType.name, text: name) }
+    case .deleteSet(let name):
+      writeMessage(.deleteSet) { $0.writeAttribute(NFTSet.AttributeType.name, text: name) }
     case .addChain(let chain):
       writeMessage(.newChain, [.create, .exclusive]) { $0.write(chain.declaration) }
     case .deleteChain(let name):

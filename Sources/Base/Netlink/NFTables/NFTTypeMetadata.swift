@@ -33,7 +33,8 @@ enum NFTTypeMetadata {
     guard (set.key + set.value).contains(where: { dataType(of: $0, family) == .integer }) else {
       return Bytes(encodeTLV(valueOrder, bytes(of: bigEndian)))
     }
-    let value = set.value.isEmpty ? [] : encodeTLV(valueExpression, encodeExpression(for: set.value, family))
+    let value =
+      set.value.isEmpty ? [] : encodeTLV(valueExpression, encodeExpression(for: set.value, family))
     return Bytes(encodeTLV(keyExpression, encodeExpression(for: set.key, family)) + value)
   }
 

@@ -18,7 +18,7 @@ public struct LinkAddress: Equatable, Sendable {
   /// The kernel's `IFA_F_TEMPORARY` and `IFA_F_DEPRECATED`.
   private static let temporaryOrDeprecatedFlags: UInt8 = 0x21
 
-  /// Decodes a reply to `list`.
+  /// Decodes a reply to `listRequest`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     guard let local = fields[type: Self.localField] ?? fields[type: Self.addressField] else {

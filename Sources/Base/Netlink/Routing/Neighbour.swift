@@ -42,7 +42,7 @@ public struct Neighbour: Hashable, Sendable {
     self.linkIndex = linkIndex
   }
 
-  /// Decodes a reply to `list`. Returns nil for a dynamic entry, or an entry without both
+  /// Decodes a reply to `listRequest`. Returns nil for a dynamic entry, or an entry without both
   /// addresses.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)

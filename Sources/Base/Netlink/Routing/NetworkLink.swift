@@ -41,7 +41,7 @@ public struct NetworkLink: Equatable, Sendable {
   /// unusable for a second.
   private static let noDuplicateCheckFlag: UInt8 = 2
 
-  /// Decodes the reply to `find`.
+  /// Decodes the reply to `getRequest`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     guard let mtu = fields[type: AttributeType.mtu] else { throw .malformed }
@@ -51,11 +51,14 @@ public struct NetworkLink: Equatable, Sendable {
     hardwareAddress = fields[type: AttributeType.hardwareAddress]?.value.array ?? []
     let info = try fields[type: AttributeType.info]?.nestedAttributes() ?? []
     let isVXLAN = info[type: AttributeType.infoKind]?.text == "vxlan"
-    vxlan = isVXLAN ? try VXLANSettings(info[type: AttributeType.infoData]?.nestedAttributes() ?? []) : nil
+    vxlan =
+      isVXLAN
+      ? try VXLANSettings(info[type: AttributeType.infoData]?.nestedAttributes() ?? []) : nil
   }
 
   public static func getRequest(named name: String) -> NetlinkMessage {
-    NetlinkMessage(type: MessageType.getLink, header: header(), [.init(AttributeType.name, text: name)])
+    NetlinkMessage(
+      type: MessageType.getLink, header: header(), [.init(AttributeType.name, text: name)])
   }
 
   public static func getRequest(index: UInt32) -> NetlinkMessage {
@@ -90,12 +93,14 @@ public struct NetworkLink: Equatable, Sendable {
   public static func addVXLANRequest(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32, _ settings: VXLANSettings
   ) -> NetlinkMessage {
-    addLinkRequest("vxlan", named: name, hardwareAddress: hardwareAddress, mtu: mtu, settings: settings.fields)
+    addLinkRequest(
+      "vxlan", named: name, hardwareAddress: hardwareAddress, mtu: mtu, settings: settings.fields)
   }
 
   public static func joinBridgeRequest(index: UInt32, bridge: UInt32) -> NetlinkMessage {
     NetlinkMessage(
-      type: MessageType.newLink, header: header(index: index), [.init(AttributeType.bridge, number: bridge)])
+      type: MessageType.newLink, header: header(index: index),
+      [.init(AttributeType.bridge, number: bridge)])
   }
 
   /// Returns a request that lets a bridge send a packet back through the port on which it arrived.
@@ -103,7 +108,8 @@ public struct NetworkLink: Equatable, Sendable {
     let port = NetlinkAttribute(
       AttributeType.infoPortData, nesting: [.init(AttributeType.portHairpin, number: UInt8(1))])
     return NetlinkMessage(
-      type: MessageType.newLink, header: header(index: index), [.init(AttributeType.info, nesting: [port])])
+      type: MessageType.newLink, header: header(index: index),
+      [.init(AttributeType.info, nesting: [port])])
   }
 
   public static func linkUpRequest(index: UInt32) -> NetlinkMessage {
@@ -112,13 +118,15 @@ public struct NetworkLink: Equatable, Sendable {
 
   public static func setMTURequest(_ mtu: UInt32, index: UInt32) -> NetlinkMessage {
     NetlinkMessage(
-      type: MessageType.newLink, header: header(index: index), [.init(AttributeType.mtu, number: mtu)])
+      type: MessageType.newLink, header: header(index: index),
+      [.init(AttributeType.mtu, number: mtu)])
   }
 
   /// Returns a request that deletes a device with its peer, addresses and routes. It fails with
   /// `Errno.noDevice` if the device does not exist.
   public static func deleteRequest(named name: String) -> NetlinkMessage {
-    NetlinkMessage(type: MessageType.deleteLink, header: header(), [.init(AttributeType.name, text: name)])
+    NetlinkMessage(
+      type: MessageType.deleteLink, header: header(), [.init(AttributeType.name, text: name)])
   }
 
   public static func addAddressRequest(

@@ -72,7 +72,8 @@ public struct NetworkRoute: Hashable, Sendable {
     self.init(to: range.first, prefixLength: range.prefixLength, via: gateway, linkIndex: linkIndex)
   }
 
-  /// Decodes a reply to `find` or `list`. Returns nil for an unsupported kind of route.
+  /// Decodes a reply to `lookupRequest` or `listRequest`. Returns nil for an unsupported kind of
+  /// route.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
@@ -85,13 +86,16 @@ public struct NetworkRoute: Hashable, Sendable {
     origin = header[5]
     isOnLink = header[8] & Self.onLinkFlag != 0
     source = try fields[type: AttributeType.source]?.address()
-    destination = try fields[type: AttributeType.destination]?.address() ?? IPAddress(family, bits: 0)
+    destination =
+      try fields[type: AttributeType.destination]?.address() ?? IPAddress(family, bits: 0)
     guard prefixLength <= destination.family.addressBits else { throw .malformed }
     gateway = try fields[type: AttributeType.gateway]?.address()
     // IPv6 reports `lo` as the link of an unreachable route.
-    linkIndex = kind == .unreachable ? nil : try fields[type: AttributeType.link]?.number(UInt32.self)
+    linkIndex =
+      kind == .unreachable ? nil : try fields[type: AttributeType.link]?.number(UInt32.self)
     metric = try fields[type: AttributeType.priority]?.number(UInt32.self)
-    mtu = try fields[type: AttributeType.metrics]?.nestedAttributes()[type: AttributeType.metricsMTU]?.number(UInt32.self)
+    mtu = try fields[type: AttributeType.metrics]?.nestedAttributes()[
+      type: AttributeType.metricsMTU]?.number(UInt32.self)
   }
 
   public var range: IPRange { IPRange(destination, prefixLength: prefixLength) }
@@ -102,7 +106,8 @@ public struct NetworkRoute: Hashable, Sendable {
   /// Returns a request for the route to an address. No packet is sent to the address.
   public static func lookupRequest(to address: IPAddress) -> NetlinkMessage {
     NetlinkMessage(
-      type: MessageType.get, header: paddedHeader([address.family.number, address.family.addressBits]),
+      type: MessageType.get,
+      header: paddedHeader([address.family.number, address.family.addressBits]),
       [.init(AttributeType.destination, address: address)])
   }
 

@@ -38,7 +38,7 @@ public struct RoutingRule: Hashable, Sendable {
     self.priority = priority
   }
 
-  /// Decodes a reply to `list`. Returns nil for a rule with an unsupported selector.
+  /// Decodes a reply to `listRequest`. Returns nil for a rule with an unsupported selector.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
@@ -93,7 +93,9 @@ public struct RoutingRule: Hashable, Sendable {
       fields = [
         .init(AttributeType.destination, address: endpoint.address),
         .init(AttributeType.transport, number: transport.rawValue),
-        .init(AttributeType.destinationPorts, number: UInt32(endpoint.port) << 16 | UInt32(endpoint.port)),
+        .init(
+          AttributeType.destinationPorts,
+          number: UInt32(endpoint.port) << 16 | UInt32(endpoint.port)),
       ]
     }
     // struct fib_rule_hdr

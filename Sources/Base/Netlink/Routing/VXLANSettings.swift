@@ -31,8 +31,10 @@ public struct VXLANSettings: Equatable, Sendable {
 
   var fields: [NetlinkAttribute] {
     [
-      .init(AttributeType.identifier, number: identifier), .init(AttributeType.local, address: .v4(local)),
-      .init(AttributeType.learning, number: UInt8(0)), .init(AttributeType.port, number: port.bigEndian),
+      .init(AttributeType.identifier, number: identifier),
+      .init(AttributeType.local, address: .v4(local)),
+      .init(AttributeType.learning, number: UInt8(0)),
+      .init(AttributeType.port, number: port.bigEndian),
     ]
   }
 }

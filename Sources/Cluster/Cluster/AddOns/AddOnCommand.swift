@@ -86,7 +86,8 @@ extension Command {
       guard timeout > .zero, timeout <= .seconds(3600) else {
         throw InvalidFlagError("--timeout must be greater than 0 and at most 1h")
       }
-      let host = AddOnHostFiles(addOn: try .named(values.operands[0]), plan: plan, directory: directory)
+      let host = AddOnHostFiles(
+        addOn: try .named(values.operands[0]), plan: plan, directory: directory)
       try await change(try AddOnSession(host, timeout: timeout, loop: loop), values)
       return 0
     }

@@ -20,7 +20,10 @@ struct AddOnProcesses {
   var desired: [(name: String, arguments: [String])] {
     AddOnHostFiles.enabledAddOns(plan, in: directory).compactMap { host, bundle in
       bundle.process.map {
-        (host.processName, UnprivilegedStart.addingUnprivilegedFlag(for: $0.arguments, in: directory))
+        (
+          host.processName,
+          UnprivilegedStart.addingUnprivilegedFlag(for: $0.arguments, in: directory)
+        )
       }
     }
   }

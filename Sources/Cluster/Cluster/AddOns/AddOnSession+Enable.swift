@@ -29,7 +29,8 @@ extension AddOnSession {
 
     if !programs.isEmpty {
       try host.buildImage(of: programs, into: &context.image)
-      steps.printStep("image", "\(context.image.name), built from \(programs.joined(separator: ", "))")
+      steps.printStep(
+        "image", "\(context.image.name), built from \(programs.joined(separator: ", "))")
       changes = try await self.changes(to: addOn.bundle(context), from: record)
     }
     let bundle = addOn.bundle(context)
@@ -89,6 +90,7 @@ extension AddOnSession {
     guard bundle.process != nil else { return try processes.stopProcess(host.processName) }
     try processes.updateTable()
     try processes.stopOutdatedProcesses()
-    steps.printStep("process", "\(host.processName), logging to \(directory.logFile(of: host.processName))")
+    steps.printStep(
+      "process", "\(host.processName), logging to \(directory.logFile(of: host.processName))")
   }
 }

@@ -25,7 +25,8 @@ extension AddOnSession {
     var lastProblem: String?
     try await loop.pollUntil(within: objects.timeLeft, every: .milliseconds(100)) {
       ClusterReadiness(plan: plan, directory: directory, loop: loop)
-        .errorWithLogTail("\(addOn.name) is not healthy: \(lastProblem ?? "")", of: host.processName)
+        .errorWithLogTail(
+          "\(addOn.name) is not healthy: \(lastProblem ?? "")", of: host.processName)
     } _: {
       lastProblem = try await processProblem(record)
       return lastProblem == nil ? true : nil
@@ -96,7 +97,9 @@ extension AddOnSession {
   }
 
   private func hostProblem() async throws -> String? {
-    let enabled = AddOnHostFiles.enabledAddOns(plan, in: directory).first { $0.host.addOn.name == addOn.name }
+    let enabled = AddOnHostFiles.enabledAddOns(plan, in: directory).first {
+      $0.host.addOn.name == addOn.name
+    }
     guard let bundle = enabled?.bundle else {
       return "\(host.path) is missing or damaged; disable the add-on, and enable it again"
     }

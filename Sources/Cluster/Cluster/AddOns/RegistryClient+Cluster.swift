@@ -29,7 +29,8 @@ extension ClusterPlan {
   public func registryAccess(in directory: ClusterDirectory) -> TLSSettings {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
     let credentials = TLSCredentials(
-      certificateFile: directory.certificateFile(leaf), privateKeyFile: directory.privateKeyFile(leaf))
+      certificateFile: directory.certificateFile(leaf),
+      privateKeyFile: directory.privateKeyFile(leaf))
     return .client(
       credentials, trustedFile: caBundlePath(.api, in: directory), protocols: ["http/1.1"])
   }

@@ -48,8 +48,10 @@ extension Command {
       let retention = RetentionPolicy(
         pushWindow: values.duration("push-window"), untagged: positiveDuration("keep-untagged"))
       do {
-        try RegistrySupervisor(retention: retention, loop: try EventLoop(), logger: Logger("registry"))
-          .run(collectingEvery: positiveDuration("collect-every"))
+        try RegistrySupervisor(
+          retention: retention, loop: try EventLoop(), logger: Logger("registry")
+        )
+        .run(collectingEvery: positiveDuration("collect-every"))
         return 0
       } catch {
         printError(

@@ -20,7 +20,7 @@ final class BackupArchive {
   let clusterFiles: [String: Bytes]
   /// Nil if the backup was taken without `--volumes`, or if its index is invalid.
   let volumeIndex: VolumeIndex?
-  /// The reasons why the backup lacks some `HostData`.
+  /// The reasons why the backup lacks some `HostDataDirectory`.
   let omittedHostData: [String]
   private let reader: BackupReader
 
@@ -123,7 +123,9 @@ private final class BackupReader {
     (self.name, self.makeKey, self.steps) = (name, makeKey, steps)
   }
 
-  func readArchive(step: String, _ body: (BackupDecoder.Event) throws -> Void) throws -> BackupManifest {
+  func readArchive(step: String, _ body: (BackupDecoder.Event) throws -> Void) throws
+    -> BackupManifest
+  {
     var decoder = BackupDecoder(makeCipher: makeKey.map { make in { make($0) } }) {
       Digest(.sha256)
     }

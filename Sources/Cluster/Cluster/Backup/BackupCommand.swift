@@ -22,10 +22,14 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       runOnEventLoop { loop in
-        guard values.operands.count <= 1 else { throw InvalidFlagError("expected at most one file") }
+        guard values.operands.count <= 1 else {
+          throw InvalidFlagError("expected at most one file")
+        }
         let steps = StepPrinter()
         if values.boolean("verify") {
-          guard let path = values.operands.first else { throw InvalidFlagError("--verify: expected a file") }
+          guard let path = values.operands.first else {
+            throw InvalidFlagError("--verify: expected a file")
+          }
           printOutput(
             try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
           return 0
@@ -66,7 +70,9 @@ extension Command {
 /// Returns the absolute path of the backup file. If the operand is a directory or is omitted, a
 /// timestamped file name is appended.
 private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String {
-  guard operand != "-" else { throw InvalidFlagError("a backup cannot be written to standard output") }
+  guard operand != "-" else {
+    throw InvalidFlagError("a backup cannot be written to standard output")
+  }
   let path = operand ?? "."
   switch (try? Files.status(path))?.kind {
   case .directory:

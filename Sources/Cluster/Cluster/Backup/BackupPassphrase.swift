@@ -115,7 +115,8 @@ extension ClusterDirectory {
     guard let file = try storeKeyFilePassphrase() else { return nil }
     guard let first = file.storeKeys.first else {
       throw CommandError(
-        "\(privateKeyFile("store-encryption")) contains no valid key", advice: "see 'keelson help encryption'")
+        "\(privateKeyFile("store-encryption")) contains no valid key",
+        advice: "see 'keelson help encryption'")
     }
     return first == "none" ? nil : Bytes(first)
   }

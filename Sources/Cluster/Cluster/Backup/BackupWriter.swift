@@ -13,7 +13,7 @@ final class BackupWriter {
   private let steps: StepPrinter?
   private var encoder: BackupEncoder
   private var progress: BackupProgress
-  /// Whether a write fails if it would use the `BackupReserve`.
+  /// Whether a write fails if it would use the `BackupDiskReserve`.
   var keepsReserve = false
 
   /// An error in writing the archive. Unlike an error in reading the source data, it aborts the
@@ -83,7 +83,9 @@ final class BackupWriter {
     } else {
       try withWriteErrorContext { () throws(Errno) in try Files.remove(partialPath) }
     }
-    try withWriteErrorContext { () throws(Errno) in try Files.syncDirectory(Files.directory(of: path)) }
+    try withWriteErrorContext { () throws(Errno) in
+      try Files.syncDirectory(Files.directory(of: path))
+    }
     return archive
   }
 

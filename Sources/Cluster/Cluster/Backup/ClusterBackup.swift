@@ -16,11 +16,11 @@ struct ClusterBackup {
   var overwrites = false
   /// Prints the progress, if set.
   var steps: StepPrinter?
-  /// Whether the backup fails instead of using the `BackupReserve`.
+  /// Whether the backup fails instead of using the `BackupDiskReserve`.
   var keepsReserve = false
 
   var includesHostData = true
-  /// The client URLs of a `StoppedStore`, to use instead of the cluster's members.
+  /// The client URLs of a `TemporaryStoreMembers`, to use instead of the cluster's members.
   var endpoints: [String]?
 
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
@@ -43,7 +43,9 @@ struct ClusterBackup {
     writer.keepsReserve = keepsReserve
     try writer.beginEntry(BackupFormat.snapshotPath)
     let store = HostStore(try access.client([endpoint]))
-    try await store.closingAfter { try await Self.readSnapshot(from: store.client, write: writer.write) }
+    try await store.closingAfter {
+      try await Self.readSnapshot(from: store.client, write: writer.write)
+    }
     steps?.printStep("store", "saved revision \(revision) from \(endpoint)")
     // The files are read second, so that the host history includes every host in the snapshot.
     for (name, contents) in try directory.withFilesLocked(clusterFiles) {
@@ -75,7 +77,11 @@ struct ClusterBackup {
     func revisionAndAppliedIndex(_ status: StatusResponse) -> (Int64, UInt64) {
       (status.header?.revision ?? 0, status.raftAppliedIndex)
     }
-    guard let newest = statuses.max(by: { revisionAndAppliedIndex($0.response) < revisionAndAppliedIndex($1.response) }) else {
+    guard
+      let newest = statuses.max(by: {
+        revisionAndAppliedIndex($0.response) < revisionAndAppliedIndex($1.response)
+      })
+    else {
       throw CommandError(
         "cannot back up the cluster: no store member is responding: \(failure)",
         advice: "start the cluster with '\(plan.startCommand)'")

@@ -64,7 +64,9 @@ final class CertificateRenewalTimer {
       if outcome.issuedCount > 0 {
         logger.info("certificates renewed", ["count": outcome.issuedCount])
       }
-      return now..<max(timeFromNow(by: .seconds(1)), min(outcome.nextDue, timeFromNow(by: Self.idlePeriodMax)))
+      return
+        now..<max(
+          timeFromNow(by: .seconds(1)), min(outcome.nextDue, timeFromNow(by: Self.idlePeriodMax)))
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       logger.error("failed to renew certificates", ["error": reason])

@@ -37,8 +37,9 @@ struct HostCertificateSync {
     let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
     if try isDue || nextRenewal() == nil {
       do {
-        outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop).renewCertificates(
-          plan)
+        outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop)
+          .renewCertificates(
+            plan)
       } catch {
         // If only names were missing, the certificates still work, and the next check retries the
         // request.
@@ -117,7 +118,8 @@ struct HostCertificateSync {
     }
   }
 
-  private func rotateCAs(_ domains: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
+  private func rotateCAs(_ domains: Set<TrustDomain>, isForced: Bool, in store: HostStore)
+    async throws
     -> Outcome
   {
     let (current, revision) = try await store.sharedCAs()

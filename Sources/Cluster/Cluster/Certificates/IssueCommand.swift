@@ -151,7 +151,8 @@ private struct ReconcilerCertificate {
   }
 
   private func writeClientFiles(_ pair: CertifiedKey) throws {
-    let endpoints = try JSONValue(parsing: plan.clientFileContents(directory: cluster))["endpoints"] ?? []
+    let endpoints =
+      try JSONValue(parsing: plan.clientFileContents(directory: cluster))["endpoints"] ?? []
     let clientFile: JSONValue = [
       "endpoints": endpoints, "cacert": .string(Self.files.authority),
       "cert": .string(Self.files.certificate), "key": .string(Self.files.key),

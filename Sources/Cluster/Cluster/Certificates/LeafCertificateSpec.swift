@@ -72,9 +72,13 @@ struct LeafCertificateSpec {
       }
     }
     if withAddOns {
-      leaves += AddOnHostFiles.enabledAddOns(plan, in: directory).flatMap { $0.leafCertificates(of: $1) }
+      leaves += AddOnHostFiles.enabledAddOns(plan, in: directory).flatMap {
+        $0.leafCertificates(of: $1)
+      }
     }
-    for index in leaves.indices { leaves[index].domain = plan.effectiveDomain(for: leaves[index].domain) }
+    for index in leaves.indices {
+      leaves[index].domain = plan.effectiveDomain(for: leaves[index].domain)
+    }
     return leaves
   }
 
@@ -109,7 +113,9 @@ struct LeafCertificateSpec {
 
   /// Returns the store certificate of a component that the user starts without flags, or nil if
   /// this host has none for the role.
-  static func sidecarSpec(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> LeafCertificateSpec? {
+  static func sidecarSpec(_ role: ClusterComponent.Role, in plan: ClusterPlan)
+    -> LeafCertificateSpec?
+  {
     // Use the certificate of the first replica that `keelson up` would start, so that a running
     // sidecar's certificate is still renewed after the store is expanded to a full cluster.
     let name = ClusterComponent(role: role, number: 1, metricsPort: 0).name
@@ -160,7 +166,9 @@ struct LeafCertificateSpec {
         addresses: ["127.0.0.1", "::1"]
           + (isPeer && plan.membership == nil ? [] : routableAddresses))
     }
-    return [makeLeafSpec("peer", .storePeers, .both), makeLeafSpec("server", .storeClients, .server)]
+    return [
+      makeLeafSpec("peer", .storePeers, .both), makeLeafSpec("server", .storeClients, .server),
+    ]
       + (plan.hasSingleCA ? [] : [makeLeafSpec("nodes", .storeNodes, .server)])
   }
 

@@ -68,7 +68,8 @@ struct PKIDirectory {
   func finishReplacement(of name: String) throws {
     let pendingName = name + TLSCredentials.pendingSuffix
     try cluster.withFilesLocked {
-      guard Files.exists(cluster.certificateFile(pendingName)), !Files.exists(cluster.privateKeyFile(pendingName))
+      guard Files.exists(cluster.certificateFile(pendingName)),
+        !Files.exists(cluster.privateKeyFile(pendingName))
       else {
         return
       }

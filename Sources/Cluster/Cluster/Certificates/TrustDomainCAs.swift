@@ -22,7 +22,9 @@ struct TrustDomainCAs {
   /// Reads the trust domain's files, and returns nil if it has none yet. Throws if only the
   /// certificate or only the key exists, because the other file may be recoverable.
   init?(reading domain: TrustDomain, from files: PKIDirectory) throws {
-    let paths = [files.cluster.certificateFile(domain.caName), files.cluster.privateKeyFile(domain.caName)]
+    let paths = [
+      files.cluster.certificateFile(domain.caName), files.cluster.privateKeyFile(domain.caName),
+    ]
     let advice =
       "restore \(domain.caName).crt and \(domain.caName).key from a backup, "
       + "or delete both files and run 'keelson up' to create a new CA"
@@ -80,7 +82,8 @@ struct TrustDomainCAs {
       successor = newCA
     case .promote:
       guard let promoted = successor else { preconditionFailure("only a successor is promoted") }
-      try files.move(files.cluster.privateKeyFile(next), to: files.cluster.privateKeyFile(domain.caName))
+      try files.move(
+        files.cluster.privateKeyFile(next), to: files.cluster.privateKeyFile(domain.caName))
       predecessors.insert(signer.certificate, at: 0)
       (signer, successor) = (promoted, nil)
     case .retire(let index): predecessors.remove(at: index)

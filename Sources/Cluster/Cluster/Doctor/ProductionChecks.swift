@@ -132,7 +132,8 @@ struct ProductionChecks {
   /// Checks that the monitor requires authentication, if the add-on runs on this host.
   /// `WorkloadChecks` checks whether it is enabled on any host.
   private func checkMonitoring() throws -> [CheckResult] {
-    let host = AddOnHostFiles(addOn: try .named("monitoring"), plan: plan, directory: store.directory)
+    let host = AddOnHostFiles(
+      addOn: try .named("monitoring"), plan: plan, directory: store.directory)
     guard let installation = try host.readInstallation() else { return [] }
     return [
       .expect(

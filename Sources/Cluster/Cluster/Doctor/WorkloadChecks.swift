@@ -59,7 +59,8 @@ struct WorkloadChecks {
     report.addResults("monitoring", [checkMonitoring(view, receivers: receivers)])
   }
 
-  private func checkPodSecurity(_ namespaces: [StoredObject], _ view: ClusterView) -> [CheckResult] {
+  private func checkPodSecurity(_ namespaces: [StoredObject], _ view: ClusterView) -> [CheckResult]
+  {
     let unrestricted = namespaces.filter { $0.enforcedPodSecurityLevel(in: view) == nil }
     let label = "pod-security.kubernetes.io/enforce"
     return [
@@ -79,7 +80,9 @@ struct WorkloadChecks {
       }
   }
 
-  private func checkDisruptionBudgets(_ namespaces: [StoredObject], _ view: ClusterView) -> CheckResult {
+  private func checkDisruptionBudgets(_ namespaces: [StoredObject], _ view: ClusterView)
+    -> CheckResult
+  {
     let unprotected = namespaces.map(\.meta.name).flatMap { namespace -> [String] in
       let selectors = view.objects(.podDisruptionBudget, in: namespace).compactMap {
         try? LabelSelector(json: $0.json["spec"]?["selector"])

@@ -49,7 +49,9 @@ extension ClusterTraffic {
   /// also accept outgoing connections.
   private mutating func addPeers(_ hosts: [Host], of plan: ClusterPlan, addOnPorts: [UInt16]) {
     guard let localHost = plan.membership?.host else { return }
-    func addressRanges(_ hosts: [Host]) -> [IPRange] { hosts.map { IPRange(only: .v4($0.address)) } }
+    func addressRanges(_ hosts: [Host]) -> [IPRange] {
+      hosts.map { IPRange(only: .v4($0.address)) }
+    }
     let member = ClusterPlan.Member(of: localHost, hasNodePort: !plan.hasSingleCA)
     let tcp = [
       member.portForNodes(at: localHost.address), HostMembership.apiPort,

@@ -33,7 +33,7 @@ final class FirewallMonitor {
   /// The interval at which `poll` must be called.
   static let pollInterval = Duration.seconds(1)
   private static let fullCheckInterval = Duration.seconds(10)
-  /// The names of the files in `run` and `pki` whose changes require a `check`.
+  /// The names of the files in `run` and `pki` whose changes require a `checkAllTables`.
   static let inputFiles = ["processes.json", "host-history.json", JoinTokenExpiryFile.fileName]
 
   init(directory: ClusterDirectory, logger: Logger) {

@@ -41,7 +41,8 @@ enum FirewallTable: Hashable {
   func planUpdate(to rules: [FirewallRule]) throws -> FirewallUpdate {
     switch self {
     case .iptables(let family, _):
-      return IPTablesListing(try runFirewallTool("save", ["-t", "filter"]), family: family).planUpdate(to: rules)
+      return IPTablesListing(try runFirewallTool("save", ["-t", "filter"]), family: family)
+        .planUpdate(to: rules)
     case .firewalld:
       let arguments = ["--handle", "--terse", "list", "table", "inet", FirewalldListing.table]
       return FirewalldListing(try runFirewallTool("", arguments)).planUpdate(to: rules)
@@ -55,7 +56,9 @@ enum FirewallTable: Hashable {
     _ = try runFirewallTool("restore", arguments, input: script)
   }
 
-  private func runFirewallTool(_ verb: String, _ arguments: [String], input: String = "") throws -> String {
+  private func runFirewallTool(_ verb: String, _ arguments: [String], input: String = "") throws
+    -> String
+  {
     guard case .iptables(let family, let isLegacy) = self else {
       return try Self.runFirstInstalled(["nft"], of: "nftables", arguments, input: input)
     }
@@ -66,10 +69,14 @@ enum FirewallTable: Hashable {
   }
 
   /// Runs the first of the programs that is installed, and returns its output.
-  static func runFirstInstalled(_ names: [String], of package: String, _ arguments: [String], input: String = "")
+  static func runFirstInstalled(
+    _ names: [String], of package: String, _ arguments: [String], input: String = ""
+  )
     throws -> String
   {
-    guard let path = names.compactMap({ Process.findExecutable($0, path: SubprocessResult.searchPath) }).first
+    guard
+      let path = names.compactMap({ Process.findExecutable($0, path: SubprocessResult.searchPath) })
+        .first
     else {
       throw CommandError(
         "the program \(names[0]) was not found",

@@ -44,7 +44,8 @@ struct FirewalldClient {
       if !Files.exists(path) { try Files.replace(path, with: Bytes(text), mode: 0o644) }
     }
     let unsaved = FirewalldPolicy.unsavedSettings(
-      runtime: try runFirewallCmd("--list-all-zones"), permanent: try runFirewallCmd("--permanent", "--list-all-zones"))
+      runtime: try runFirewallCmd("--list-all-zones"),
+      permanent: try runFirewallCmd("--permanent", "--list-all-zones"))
     guard unsaved.isEmpty else {
       throw CommandError(
         "firewalld must be reloaded once, which would discard its unsaved settings ("
@@ -54,7 +55,9 @@ struct FirewalldClient {
     _ = try runFirewallCmd("--reload")
   }
 
-  private func runFirewallCmd(_ arguments: String...) throws -> String { try runFirewallCmd(arguments) }
+  private func runFirewallCmd(_ arguments: String...) throws -> String {
+    try runFirewallCmd(arguments)
+  }
 
   private func runFirewallCmd(_ arguments: [String]) throws -> String {
     try FirewallTable.runFirstInstalled(["firewall-cmd"], of: "firewalld", arguments)

@@ -57,7 +57,8 @@ struct HostFirewall {
     try Files.removeTree(marker)
     let changed = updates.filter { $0.script != nil }
     if !changed.isEmpty {
-      steps?.printStep("firewall", "removed the cluster's rules from \(Self.firewallNames(of: changed))")
+      steps?.printStep(
+        "firewall", "removed the cluster's rules from \(Self.firewallNames(of: changed))")
     }
   }
 

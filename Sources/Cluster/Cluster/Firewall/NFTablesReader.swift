@@ -25,7 +25,8 @@ enum NFTablesReader {
 
   /// Returns the names, policies and rule handles of those chains that exist. A nil family means
   /// `inet`.
-  static func chainFingerprint(of chains: [String], in table: String, family: IPFamily?) throws(Errno)
+  static func chainFingerprint(of chains: [String], in table: String, family: IPFamily?)
+    throws(Errno)
     -> [Bytes]
   {
     guard generation() != nil else { return [] }

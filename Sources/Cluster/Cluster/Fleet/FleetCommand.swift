@@ -28,10 +28,12 @@ extension Command {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         guard let file = values.operands.first else {
-          throw InvalidFlagError("expected an inventory file; see 'keelson help fleet' for an example")
+          throw InvalidFlagError(
+            "expected an inventory file; see 'keelson help fleet' for an example")
         }
         try await FleetReboot(
-          hosts: try FleetReconciler(inventory: file).hosts, allowsDowntime: values.boolean("allow-downtime"),
+          hosts: try FleetReconciler(inventory: file).hosts,
+          allowsDowntime: values.boolean("allow-downtime"),
           timeout: values.duration("timeout"), loop: loop
         ).run(Array(values.operands.dropFirst()))
         return 0
@@ -46,7 +48,8 @@ extension Command {
       runCommand(flags, arguments) { values in
         runOnEventLoop { _ in
           guard values.operands.count == 1 else {
-            throw InvalidFlagError("expected one inventory file; see 'keelson help fleet' for an example")
+            throw InvalidFlagError(
+              "expected one inventory file; see 'keelson help fleet' for an example")
           }
           var fleet = try FleetReconciler(inventory: values.operands[0])
           try fleet.run(isDryRun: name == "plan")

@@ -85,7 +85,9 @@ struct FleetReboot {
       timeoutError(at: host, lastError)
     } _: { () -> Bool? in
       do {
-        guard let reason = try readRebootCheck(on: controlPlaneHost).degradation else { return true }
+        guard let reason = try readRebootCheck(on: controlPlaneHost).degradation else {
+          return true
+        }
         lastError = reason
       } catch {
         lastError = Self.message(error)
@@ -110,7 +112,8 @@ struct FleetReboot {
 
   /// Reads the cluster status. A marker line separates it from any login banner.
   private func readRebootCheck(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
-    let output = try controlPlaneHost.runShellCommand("echo keelson-status; keelson status -o json || true")
+    let output = try controlPlaneHost.runShellCommand(
+      "echo keelson-status; keelson status -o json || true")
     let lines = output.split(byte: "\n").drop { $0 != "keelson-status" }.dropFirst()
     return RebootCheck(
       status: (try? JSONValue(parsing: Bytes(lines.joined(separator: "\n")))) ?? .null)

@@ -27,7 +27,9 @@ extension Command {
       return flags
     } run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, directory, loop in
-        guard values.operands.count == 1 else { throw InvalidFlagError("expected the name of one node") }
+        guard values.operands.count == 1 else {
+          throw InvalidFlagError("expected the name of one node")
+        }
         try plan.requireControlPlane()
         let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
         try await body(NodeDrain(node: values.operands[0], api: api, loop: loop), values)

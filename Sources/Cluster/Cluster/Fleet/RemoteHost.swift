@@ -26,7 +26,9 @@ struct RemoteHost {
 
   /// Returns the command line of ssh with those options that have a value.
   static func sshCommandLine(options: [(flag: String, value: String?)]) throws -> [String] {
-    guard let ssh = Process.findExecutable("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
+    guard
+      let ssh = Process.findExecutable("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin")
+    else {
       throw CommandError(
         "required program not found: ssh", advice: "run 'apt-get install -y openssh-client'")
     }
@@ -42,7 +44,8 @@ struct RemoteHost {
   func enableService() throws {
     try runShellCommand("umask 022; mkdir -p \(Files.directory(of: Self.unitPath))")
     try write(Self.unit, to: Self.unitPath, mode: "644")
-    try runShellCommand("systemctl daemon-reload; systemctl reenable keelson; systemctl start keelson")
+    try runShellCommand(
+      "systemctl daemon-reload; systemctl reenable keelson; systemctl start keelson")
   }
 
   /// Runs `keelson join` with the token in the output of `keelson token create`.
@@ -54,7 +57,8 @@ struct RemoteHost {
 
   /// Runs a shell command and returns its output. An error includes the last lines of stderr.
   @discardableResult
-  func runShellCommand(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900)) throws
+  func runShellCommand(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900))
+    throws
     -> String
   {
     let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
@@ -93,7 +97,9 @@ struct RemoteHost {
         "if [ -f \(Self.directory)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi",
       ]
     var values: [Substring: Substring] = [:]
-    for line in try runShellCommand(lines.joined(separator: "; ")).split(whereSeparator: \.isNewline) {
+    for line in try runShellCommand(lines.joined(separator: "; ")).split(
+      whereSeparator: \.isNewline)
+    {
       let marker = line.prefix { $0 != " " }
       values[marker] = line.dropFirst(marker.count + 1)
     }

@@ -53,7 +53,9 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
-      guard values.operands.count == 1 else { throw InvalidFlagError("expected the name of one host") }
+      guard values.operands.count == 1 else {
+        throw InvalidFlagError("expected the name of one host")
+      }
       let name = values.operands[0]
       let localHost = try plan.requireMembership().host
       if name != localHost.name { try plan.requireControlPlane() }
@@ -94,8 +96,9 @@ extension Command {
       )
       report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
       if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
-      report.outdated = try HostUpgrade(plan: plan, directory: directory, loop: loop).outdatedProcesses().map(
-        \.name)
+      report.outdated = try HostUpgrade(plan: plan, directory: directory, loop: loop)
+        .outdatedProcesses().map(
+          \.name)
       report.invalidCertificates = try directory.withFilesLocked {
         try LeafCertificateSpec.all(of: plan, in: directory).map(\.name).filter {
           try PKIDirectory(cluster: directory).readLeafCertificate($0).map {

@@ -17,7 +17,9 @@ public enum SidecarDefaults {
   private static let supervisedFlags = ["metrics-address", "lease-file", "cold-standby"]
 
   /// Returns the command's arguments, preceded by the defaults that they do not override.
-  public static func argumentsWithDefaults(of command: Command, _ arguments: [String]) throws -> [String] {
+  public static func argumentsWithDefaults(of command: Command, _ arguments: [String]) throws
+    -> [String]
+  {
     // The agent would read the cluster's directory as its own --dir.
     let environment = environmentVariables().filter { $0.key != "KEELSON_DIR" }
     guard case .arguments(let declare, _) = command.syntax, case let flags = declare(),
@@ -27,7 +29,8 @@ public enum SidecarDefaults {
       flags.flags.contains { $0.name == name } && values.isGiven(name)
     }
     let node = isGiven("node") ? values.text("node") : nil
-    guard !manualFlags.contains(where: isGiven), node.map(NodeStoreKeys.isValidNodeName) ?? true else {
+    guard !manualFlags.contains(where: isGiven), node.map(NodeStoreKeys.isValidNodeName) ?? true
+    else {
       return arguments
     }
     if let notice = LocalStoreFinder.missingStoreWarning(on: .process) { printError(notice) }
@@ -67,7 +70,9 @@ public enum SidecarDefaults {
 
   /// Records this process for `keelson status` and `keelson store down`. Of several replicas, the
   /// one that started last is recorded.
-  private static func recordProcess(_ name: String, hasReplicas: Bool, in directory: ClusterDirectory)
+  private static func recordProcess(
+    _ name: String, hasReplicas: Bool, in directory: ClusterDirectory
+  )
     throws
   {
     if !hasReplicas, let other = try ClusterProcesses(directory: directory).process(name) {

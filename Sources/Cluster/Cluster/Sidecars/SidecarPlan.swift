@@ -29,7 +29,7 @@ struct SidecarPlan {
     }
   }
 
-  /// Waits for the lock that a sidecar holds from `prepare` until it has recorded its process.
+  /// Waits for the lock that a sidecar holds from `preparePlan` until it has recorded its process.
   func lock() throws -> FileDescriptor {
     let lock = try Files.open(file + ".lock", [.write, .create], mode: 0o600)
     try lock.lock()

@@ -51,7 +51,9 @@ struct SidecarStatus {
       let isCandidate = stored.sidecars?.contains { $0.first?.hasPrefix(bytes: name + "-") == true }
       if isCandidate == true { continue }
       let finding: HealthFinding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
-      try await addSidecarEntry(name, name, finding) { isHeartbeatOverdue($0) ? isCandidate.map { !$0 } : false }
+      try await addSidecarEntry(name, name, finding) {
+        isHeartbeatOverdue($0) ? isCandidate.map { !$0 } : false
+      }
     }
     guard let plan = try SidecarPlan(store: store, directory: directory).readPlan() else {
       return entries
@@ -85,7 +87,9 @@ struct SidecarStatus {
 
   /// Returns the candidates of all elections, on any host.
   static func electionRows(_ client: StoreClient) async throws(StoreError) -> [[String]] {
-    var rows = try await LeaderElections.read(client).summaries.map { [printable($0), "-", "-", $1] }
+    var rows = try await LeaderElections.read(client).summaries.map {
+      [printable($0), "-", "-", $1]
+    }
     var elections: [Bytes: [KeyValue]] = [:]
     var request = RangeRequest(prefix: reconcilers)
     (request.limit, request.keysOnly) = (100, true)
@@ -125,6 +129,7 @@ struct SidecarStatus {
 
   /// Quotes unprintable text, because any writer of an election key controls its contents.
   private static func printable(_ text: String) -> String {
-    text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable) ? text : GoStringFormatting.quoted(text)
+    text.unicodeScalars.allSatisfy(GoStringFormatting.isPrintable)
+      ? text : GoStringFormatting.quoted(text)
   }
 }

@@ -95,7 +95,8 @@ struct HealthEndpoint: Sendable {
     return observed
   }
 
-  private func requestReport(_ host: Host, port: UInt16, plan: ClusterPlan) async -> ObservedHost.Response
+  private func requestReport(_ host: Host, port: UInt16, plan: ClusterPlan) async
+    -> ObservedHost.Response
   {
     let credentials = TLSCredentials(
       certificateFile: directory.certificateFile(LeafCertificateSpec.hostFile),

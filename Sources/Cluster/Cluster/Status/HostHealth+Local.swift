@@ -66,7 +66,8 @@ extension HostHealth {
     }
     (hasTestPods, isOverloaded) = (NetworkCheckPods.exist, HostLoad.slowdown > 1)
     nodes = status.nodes.compactMap(\.health)
-    let paths = plan.members.map { directory.dataPath(of: $0.name) } + plan.nodes.map(directory.nodePath)
+    let paths =
+      plan.members.map { directory.dataPath(of: $0.name) } + plan.nodes.map(directory.nodePath)
     // Directories on the same device share one entry.
     var devices: Set<UInt64> = []
     for path in [directory.path] + paths.filter(Files.exists)
@@ -164,7 +165,8 @@ extension HostHealth {
         // During a renewal, the new key is in place before the new certificate.
         let renewed = leaf.name + TLSCredentials.pendingSuffix
         let certificate =
-          (try? files.readLeafCertificate(leaf.name)) ?? (try? files.readCertificates(renewed).first)
+          (try? files.readLeafCertificate(leaf.name))
+          ?? (try? files.readCertificates(renewed).first)
           ?? (try? files.readLeafCertificate(leaf.name))
         return Certificate(name: leaf.name, isCA: false, lifetime: certificate?.lifetime)
       }

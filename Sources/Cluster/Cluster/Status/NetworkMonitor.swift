@@ -27,7 +27,9 @@ final class NetworkMonitor {
     var listener: TCPListener?
     var ingressPorts: [UInt16] = []
 
-    init(_ round: NetworkTestRound) { (self.round, checks) = (round, NetworkChecks(node: round.node)) }
+    init(_ round: NetworkTestRound) {
+      (self.round, checks) = (round, NetworkChecks(node: round.node))
+    }
 
     deinit { listener?.close() }
   }
@@ -107,7 +109,9 @@ final class NetworkMonitor {
     site.pods = nil
     do {
       let round = site.round
-      let pods = try round.withNodeNamespace { try NetworkCheckPods(round.settings, directory: directory.run) }
+      let pods = try round.withNodeNamespace {
+        try NetworkCheckPods(round.settings, directory: directory.run)
+      }
       site.listener = try TCPListener(pods.listen(), at: .anyV4, loop: loop) {
         [unowned site] client, _ in
         NetworkCheckPods.respond(on: client, ingressPorts: site.ingressPorts)

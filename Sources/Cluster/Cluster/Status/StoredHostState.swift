@@ -82,7 +82,9 @@ extension NodeHealth {
         report?["isolation"]?["runtime"]?.string == RuntimeClass.containers.rawValue
       {
         containerFailure = condition["message"]?.string
-      } else if hasHeartbeat, PressureCondition(rawValue: type) != nil, condition["status"] == "True" {
+      } else if hasHeartbeat, PressureCondition(rawValue: type) != nil,
+        condition["status"] == "True"
+      {
         pressures.append(type)
       }
     }

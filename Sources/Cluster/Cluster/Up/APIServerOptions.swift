@@ -20,7 +20,8 @@ enum APIServerOptions {
   /// because a server that rejects them would crash-loop.
   static func parseFlags(_ values: FlagValues) throws -> [String]? {
     guard values.isGiven("apiserver-flag") else { return nil }
-    return try validated(try values.repeatedValues("apiserver-flag").filter { !$0.isEmpty }.map(normalizedFlag))
+    return try validated(
+      try values.repeatedValues("apiserver-flag").filter { !$0.isEmpty }.map(normalizedFlag))
   }
 
   static func validated(_ flags: [String]) throws -> [String] {
@@ -33,10 +34,14 @@ enum APIServerOptions {
       guard LogLevel(name: parsed.text("log-level")) != nil else {
         throw InvalidFlagError("--log-level: expected debug, info, warn or error")
       }
-      _ = try (APIServerFlags(parsed).coreConfiguration(), APIAccessFlags(parsed).auditFile(), parsed.tlsPolicy())
+      _ = try (
+        APIServerFlags(parsed).coreConfiguration(), APIAccessFlags(parsed).auditFile(),
+        parsed.tlsPolicy()
+      )
       _ = try HistoryFlags(parsed).settings()
     } catch {
-      throw InvalidFlagError("--apiserver-flag: \((error as? InvalidFlagError)?.message ?? "\(error)")")
+      throw InvalidFlagError(
+        "--apiserver-flag: \((error as? InvalidFlagError)?.message ?? "\(error)")")
     }
     return flags
   }
@@ -47,7 +52,8 @@ enum APIServerOptions {
     let parts = text.drop { $0 == "-" }.split(
       byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2 else {
-      throw InvalidFlagError("--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
+      throw InvalidFlagError(
+        "--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
     }
     let isRelative =
       paths.contains(String(parts[0])) && !["", "-"].contains(parts[1])

@@ -107,13 +107,16 @@ struct ClusterOptions {
   }
 
   init(_ values: FlagValues) throws {
-    func integerIfGiven(_ name: String) -> Int? { values.isGiven(name) ? Int(values.integer(name)) : nil }
+    func integerIfGiven(_ name: String) -> Int? {
+      values.isGiven(name) ? Int(values.integer(name)) : nil
+    }
     nodes = integerIfGiven("nodes")
     apiServers = integerIfGiven("api-servers")
     runtime = try values.runtime()
     ranges = try AddressRangeOptions(values)
     agentFlags =
-      values.isGiven("agent-flag") ? try Self.validatedAgentFlags(values.repeatedValues("agent-flag")) : nil
+      values.isGiven("agent-flag")
+      ? try Self.validatedAgentFlags(values.repeatedValues("agent-flag")) : nil
     apiServerFlags = try APIServerOptions.parseFlags(values)
     controllerFlags = try AutoscalerFlags.explicitValues(values).merging(
       BalancerFlags.explicitValues(values)
@@ -133,7 +136,8 @@ struct ClusterOptions {
       throw InvalidFlagError("--tls-san: \"\(invalid)\" is not a valid hostname or IPv4 address")
     }
     if hasStaticPods == true, nodes == 0 {
-      throw InvalidFlagError("--static-pods requires at least one node and cannot be used with --nodes 0")
+      throw InvalidFlagError(
+        "--static-pods requires at least one node and cannot be used with --nodes 0")
     }
     try readStoreFlags(values)
     if let nodes, !(0...ClusterPlan.nodesMax).contains(nodes) {
@@ -204,7 +208,8 @@ struct ClusterOptions {
       throw InvalidFlagError("--agent-flag: \(error)")
     }
     if let name = reservedAgentFlags.first(where: agent.values.isGiven) {
-      throw InvalidFlagError("--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
+      throw InvalidFlagError(
+        "--agent-flag: --\(name) is managed by keelson up and cannot be overridden")
     }
     _ = try (agent.backoff(), agent.networkSettings(), agent.eviction(), agent.leaseSeconds())
     _ = try agent.credentialProviders()

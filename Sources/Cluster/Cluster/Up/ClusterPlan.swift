@@ -206,10 +206,12 @@ public struct ClusterPlan: Hashable, Sendable {
   init(settings value: JSONValue) throws(ClusterFileError) {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     self.init(token: token, members: [], nodes: [])
-    nodeSettings = try Self.decodeField("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
+    nodeSettings =
+      try Self.decodeField("nodeSettings", in: value, NodeSettings.decode) ?? nodeSettings
     network = try Self.decodeField("network", in: value, NetworkPlan.init) ?? network
     certificateValidity =
-      try Self.decodeField("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
+      try Self.decodeField("certificateTerms", in: value, CertificateValidity.init)
+      ?? certificateValidity
     hasSingleCA = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
     apiServerFlags = try Self.decodeList("apiServerFlags", in: value) { $0.string }

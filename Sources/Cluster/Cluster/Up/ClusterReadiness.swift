@@ -62,7 +62,9 @@ struct ClusterReadiness {
         "timed out waiting for the ServiceCIDR \"kubernetes\" to get an IPv6 range",
         advice: "see the controller manager logs in \(directory.logs)")
     } _: {
-      ServiceRanges().includingServiceCIDRs(in: try await objects.readView(of: [ServiceRanges.published])).ipv6
+      ServiceRanges().includingServiceCIDRs(
+        in: try await objects.readView(of: [ServiceRanges.published])
+      ).ipv6
         .map { _ in true }
     }
     await objects.client.close()
@@ -92,7 +94,8 @@ struct ClusterReadiness {
   private func awaitElections(of component: ClusterComponent) async throws {
     let client = try access.client()
     try await awaitReadiness(of: component.name) { process in
-      try await LeaderElections.read(client, on: plan.membership?.host).isCandidate(component, process)
+      try await LeaderElections.read(client, on: plan.membership?.host).isCandidate(
+        component, process)
         ? .ready : .notReady("it has not joined leader election")
     }
     await client.close()

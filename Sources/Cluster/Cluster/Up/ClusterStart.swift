@@ -71,7 +71,9 @@ struct ClusterStart {
     }
     try await performAll(steps.filter { $0 != .checkPodNetwork })
     try markStoreCreated(plan)
-    if discardedLogPosition != nil, waits { try DerivedClusterFiles(directory: directory).writeAll() }
+    if discardedLogPosition != nil, waits {
+      try DerivedClusterFiles(directory: directory).writeAll()
+    }
     // A supervisor that was being killed at the first check has exited by now.
     if try !ClusterProcesses(directory: directory).isSupervised() {
       try await startSupervisor(plan)
@@ -382,7 +384,8 @@ struct ClusterStart {
       + AddOnProcesses(plan: plan, directory: directory).names
       + (usesOIDC ? plan.apiServers.map(\.name) : [])
     _ = try processes.terminate(names.compactMap { try processes.process($0) }, grace: .seconds(5))
-    steps.printStep("HTTP proxy", "restarting the node agent and other users of the changed variables")
+    steps.printStep(
+      "HTTP proxy", "restarting the node agent and other users of the changed variables")
   }
 
   func startSupervisor(_ plan: ClusterPlan) async throws {
@@ -423,7 +426,8 @@ struct ClusterStart {
       steps.printStep("member \(member.name)", "serving at \(member.clientURL(at: hostAddress))")
     }
     if plan.hasCAKeys {
-      try await CertificateRolesUpgrade(plan: plan, directory: directory, loop: loop, steps: steps).run()
+      try await CertificateRolesUpgrade(plan: plan, directory: directory, loop: loop, steps: steps)
+        .run()
     }
     if plan.roles.contains(.controlPlane) { try await createSystemNamespaces(plan) }
     try await ReservedHostPorts.publish(
@@ -452,7 +456,9 @@ struct ClusterStart {
       steps.printStep(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")
     }
     // An add-on may have just started, and not have changed its user yet.
-    if let (text, fix) = try UnprivilegedStart.runningAsRootProblem(in: directory, includingAddOns: false) {
+    if let (text, fix) = try UnprivilegedStart.runningAsRootProblem(
+      in: directory, includingAddOns: false)
+    {
       printError("Warning: \(text); \(fix)")
     }
   }
@@ -460,7 +466,9 @@ struct ClusterStart {
   private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     let application = ManifestApplier(access: DirectObjectClient(client: client))
-    for name in ManifestApplyPlanner.systemNamespaces { try await application.create(namespace: name) }
+    for name in ManifestApplyPlanner.systemNamespaces {
+      try await application.create(namespace: name)
+    }
     await client.close()
     steps.printStep("namespaces", ManifestApplyPlanner.systemNamespaces.joined(separator: ", "))
   }

@@ -93,7 +93,9 @@ struct ClusterStatus {
       let probe = await MemberProbe(member, host: plan.hostName, url: member.clientURL, access)
       return Member(plan: member, process: try processes.process(member.name), probe: probe)
     }
-    async let servers = plan.apiServers.concurrentMap { try await readAPIServer($0, access, processes) }
+    async let servers = plan.apiServers.concurrentMap {
+      try await readAPIServer($0, access, processes)
+    }
     async let liveness = plan.components.concurrentMap { await probe.liveness(of: $0) }
     let networkDaemons = network?.daemons ?? []
     async let daemons = networkDaemons.concurrentMap { daemon in
@@ -282,7 +284,8 @@ struct ClusterStatus {
       let port = node.port.map { ", logs on port \($0)" } ?? ""
       let address = node.address.map { ", at \($0)" } ?? ""
       let runtime = node.podRange.map { ", containers in \($0)" } ?? ", processes"
-      rows.append(Self.tableRow("agent \(node.name)", node.process, state + address + runtime + port))
+      rows.append(
+        Self.tableRow("agent \(node.name)", node.process, state + address + runtime + port))
       if !node.supervisors.isEmpty {
         let memory = node.supervisors.reduce(0) { $0 + $1.residentBytes }
         rows.append(

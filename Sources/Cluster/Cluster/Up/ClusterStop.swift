@@ -47,23 +47,27 @@ struct ClusterStop {
     if !addOns.isEmpty { try terminate("add-ons", addOns, grace: AddOnProcesses.grace, processes) }
     if let membership = plan.membership {
       try terminate(
-        "keeper", try runningProcesses([HostMembership.hostAgentName]), grace: .seconds(5), processes)
+        "keeper", try runningProcesses([HostMembership.hostAgentName]), grace: .seconds(5),
+        processes)
       try APIVirtualIP(membership)?.release()
     }
     if !plan.hasStaticPods {
       // The grace period is longer than the time that API servers allow for requests in flight.
       try terminate(
-        "API servers", try runningProcesses(plan.apiServers.map(\.name)), grace: .seconds(15), processes)
+        "API servers", try runningProcesses(plan.apiServers.map(\.name)), grace: .seconds(15),
+        processes)
       // Stop the controllers before the agents, so that they do not treat a silent node as failed.
       try terminate(
-        "components", try runningProcesses(plan.components.map(\.name)), grace: .seconds(5), processes)
+        "components", try runningProcesses(plan.components.map(\.name)), grace: .seconds(5),
+        processes)
     }
     try terminate("agents", try runningProcesses(plan.nodes), grace: .seconds(5), processes)
     let pods = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     try terminate("pods", pods, grace: Self.podGrace, processes)
     if let network {
       try terminate(
-        "proxies and DNS", try runningProcesses(network.daemons.map(\.name)), grace: .seconds(5), processes)
+        "proxies and DNS", try runningProcesses(network.daemons.map(\.name)), grace: .seconds(5),
+        processes)
     }
   }
 
@@ -128,7 +132,8 @@ struct ClusterStop {
     _ label: String, _ targets: [ProcessStatus], grace: Duration, _ processes: ClusterProcesses
   ) throws {
     let killed = try processes.terminate(targets, grace: grace)
-    steps.printStep(label, "\(targets.count) stopped" + (killed == 0 ? "" : ", \(killed) with SIGKILL"))
+    steps.printStep(
+      label, "\(targets.count) stopped" + (killed == 0 ? "" : ", \(killed) with SIGKILL"))
   }
 
   /// Removes the cluster's directory. A mount within it is detached and keeps its files. With

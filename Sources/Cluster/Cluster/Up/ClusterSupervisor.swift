@@ -114,8 +114,12 @@ final class ClusterSupervisor {
           self?.reloadTable()
         }
         self?.startSuccessors()
-        if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) { self?.restoreKeyOwnership() }
-        if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.spawnScheduledBackup() }
+        if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) {
+          self?.restoreKeyOwnership()
+        }
+        if changes.contains(where: { $0.name == BackupTimer.triggerName }) {
+          self?.backups.spawnScheduledBackup()
+        }
         if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
           self?.firewall.checkAllTables()
           self?.network.invalidate()
@@ -188,7 +192,8 @@ final class ClusterSupervisor {
       do throws(Errno) {
         try logs.rotate(name)
       } catch {
-        logger.warn("failed to rotate a log", ["path": directory.logFile(of: name), "error": error])
+        logger.warn(
+          "failed to rotate a log", ["path": directory.logFile(of: name), "error": error])
       }
     }
   }
@@ -300,7 +305,7 @@ final class ClusterSupervisor {
   }
 
   /// Starts the requested replacement processes. A command requests one by renaming a process's PID
-  /// file to its `predecessor` path.
+  /// file to its `predecessorPIDFile` path.
   private func startSuccessors() {
     for name in processes.keys
     where Files.exists(directory.predecessorPIDFile(of: name))

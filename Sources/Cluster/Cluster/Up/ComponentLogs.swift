@@ -55,7 +55,9 @@ struct ComponentLogs {
     try Files.remove(pauseMarkerPath(name))
   }
 
-  private func pauseMarkerPath(_ name: String) -> String { "\(processes.directory.run)/\(name).paused" }
+  private func pauseMarkerPath(_ name: String) -> String {
+    "\(processes.directory.run)/\(name).paused"
+  }
 
   private func writers(of name: String) throws(Errno) -> [ProcessStatus] {
     [try processes.process(name), try processes.predecessor(of: name)].compactMap(\.self)

@@ -17,7 +17,9 @@ struct Kubeconfig {
 
   /// Returns a self-contained kubeconfig that can be copied elsewhere. It contains the
   /// administrator's private key.
-  static func makeSelfContained(_ plan: ClusterPlan, directory: ClusterDirectory) throws(Errno) -> Kubeconfig {
+  static func makeSelfContained(_ plan: ClusterPlan, directory: ClusterDirectory) throws(Errno)
+    -> Kubeconfig
+  {
     let caData = try base64Contents(plan.caBundlePath(.api, in: directory))
     let clusters = servers(of: plan).map { server -> JSONValue in
       let cluster: JSONValue = [
@@ -30,8 +32,10 @@ struct Kubeconfig {
       return ["context": context, "name": .string(server.name)]
     }
     let user: JSONValue = [
-      "client-certificate-data": .string(try base64Contents(directory.certificateFile("api/kubernetes-admin"))),
-      "client-key-data": .string(try base64Contents(directory.privateKeyFile("api/kubernetes-admin"))),
+      "client-certificate-data": .string(
+        try base64Contents(directory.certificateFile("api/kubernetes-admin"))),
+      "client-key-data": .string(
+        try base64Contents(directory.privateKeyFile("api/kubernetes-admin"))),
     ]
     return Kubeconfig(value: [
       "apiVersion": "v1", "kind": "Config", "clusters": .array(clusters),

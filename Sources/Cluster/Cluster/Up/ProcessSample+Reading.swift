@@ -12,7 +12,9 @@ extension ProcessSample {
       return bits >> UInt64(LivenessProbe.signal.number - 1) & 1 == 1
     }
     let probe: LivenessProbeState =
-      if !hasProbeSignal(in: "SigBlk") { .unsupported } else if hasProbeSignal(in: "ShdPnd") { .pending } else {
+      if !hasProbeSignal(in: "SigBlk") { .unsupported } else if hasProbeSignal(in: "ShdPnd") {
+        .pending
+      } else {
         .idle
       }
     // The other threads matter only if the main thread does not respond.

@@ -76,7 +76,9 @@ struct ReadinessProbe: Sendable {
     func metricValue(_ name: String) -> Int {
       lines.lazy.compactMap { $0.removingPrefix(name + " ") }.first.flatMap { Int($0) } ?? 0
     }
-    return (metricValue("keelson_apiserver_unreadable_keys"), metricValue("keelson_history_failing") > 0)
+    return (
+      metricValue("keelson_apiserver_unreadable_keys"), metricValue("keelson_history_failing") > 0
+    )
   }
 
   func readiness(

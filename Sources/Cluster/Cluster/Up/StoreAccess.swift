@@ -50,7 +50,8 @@ extension ClusterPlan {
     for role in ClusterComponent.Role.allCases {
       guard let leaf = LeafCertificateSpec.sidecarSpec(role, in: self) else { continue }
       roles[role.rawValue] = [
-        "cert": .string(directory.certificateFile(leaf.name)), "key": .string(directory.privateKeyFile(leaf.name)),
+        "cert": .string(directory.certificateFile(leaf.name)),
+        "key": .string(directory.privateKeyFile(leaf.name)),
       ]
     }
     let value: JSONValue = [

@@ -97,7 +97,9 @@ private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) as
 }
 
 /// Returns example commands for the store in `directory`.
-private func storeCommandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
+private func storeCommandExamples(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws
+  -> String
+{
   let program = try programCommand(for: directory)
   return """
 

@@ -34,6 +34,7 @@ struct KeelsonExecutable {
   }
 
   private func run(_ arguments: String...) -> SubprocessResult? {
-    try? SubprocessResult(ProcessSpecification(path, arguments), input: Bytes(), timeout: .seconds(30))
+    try? SubprocessResult(
+      ProcessSpecification(path, arguments), input: Bytes(), timeout: .seconds(30))
   }
 }

@@ -22,9 +22,11 @@ struct PreUpgradeBackup {
   func run() async throws {
     guard plan.roles.isServer else { return }
     do {
-      let settings = try await StoredBackupSettings(from: access).settings.effectiveSettings(in: directory)
+      let settings = try await StoredBackupSettings(from: access).settings.effectiveSettings(
+        in: directory)
       if !plan.hasCAKeys, try directory.storeKey() != nil {
-        return steps.printStep("backup", "skipped: a snapshot of the encrypted store would be plain")
+        return steps.printStep(
+          "backup", "skipped: a snapshot of the encrypted store would be plain")
       }
       try await settings.requireEncryptionIfStoreEncrypted(access)
       // A snapshot is not encrypted, so it is written only to the default directory on this host,

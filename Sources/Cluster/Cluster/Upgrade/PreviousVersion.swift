@@ -14,7 +14,9 @@ struct PreviousVersion {
 
   /// Copies the executable from a running process, because a package has already replaced the file.
   /// Returns false if only flags change, or if this upgrade was started before.
-  func saveExecutableAndTable(_ changes: [HostUpgrade.OutdatedProcess], of next: ProcessTable) throws -> Bool {
+  func saveExecutableAndTable(_ changes: [HostUpgrade.OutdatedProcess], of next: ProcessTable)
+    throws -> Bool
+  {
     let executableStatus = try Files.status(try Machine.executablePath())
     let successor = Bytes(
       "\(executableStatus.inode) \(executableStatus.size) \(executableStatus.modifiedNanoseconds)\n"

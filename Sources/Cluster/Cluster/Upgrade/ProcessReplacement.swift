@@ -78,7 +78,8 @@ struct ProcessReplacement {
       if !blocker.isEmpty { method += ", because \(blocker)" }
     } else {
       // The rename makes the supervisor start a successor, which then terminates the old process.
-      try Files.rename(directory.pidFile(of: row.name), to: directory.predecessorPIDFile(of: row.name))
+      try Files.rename(
+        directory.pidFile(of: row.name), to: directory.predecessorPIDFile(of: row.name))
       guard try await waitForExit(old, within: Self.handoverTimeout) else {
         throw readiness.errorWithLogTail(
           "cannot replace \(row.name): the new process did not take over in time; "

@@ -42,7 +42,8 @@ struct RunningCommand {
   }
 
   func hasSameServers(of row: ProcessTable.Row) -> Bool {
-    Self.splitServerLists(arguments).servers == Self.splitServerLists(row.command.dropFirst()).servers
+    Self.splitServerLists(arguments).servers
+      == Self.splitServerLists(row.command.dropFirst()).servers
   }
 
   /// Whether a row has the same flags, apart from the server lists.

@@ -68,7 +68,8 @@ public struct BackupDecoder {
     case .magic: throw .notAnArchive
     case .header: throw .truncated
     case .encrypted:
-      try decryptChunk(buffer.take(), orThrow: .damaged("its end is missing or was modified"), &events)
+      try decryptChunk(
+        buffer.take(), orThrow: .damaged("its end is missing or was modified"), &events)
     case .plain: break
     }
     return try entries.finish()

@@ -73,7 +73,8 @@ public struct BackupEncoder {
 
   private mutating func emitFile(_ path: String, _ pieces: [Bytes]) {
     let size = pieces.reduce(0) { $0 + Int64($1.count) }
-    let (header, padding) = TarWriter.fileHeaderAndPadding(TarPath(path), sizeBytes: size, mode: 0o600)
+    let (header, padding) = TarWriter.fileHeaderAndPadding(
+      TarPath(path), sizeBytes: size, mode: 0o600)
     let hasher = makeHasher()
     for piece in pieces { hasher.update(piece) }
     checksums.write(BackupFormat.checksumLine(hasher.finish(), path: path))

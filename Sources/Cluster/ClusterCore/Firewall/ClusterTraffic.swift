@@ -100,16 +100,20 @@ public struct ClusterTraffic: Sendable {
     var rules = interfaces.map { name in
       base.modifiedCopy(Self.podTraffic) { ($0.interface, $0.interfaceSources) = (name, sources) }
     }
-    rules.append(base.modifiedCopy(nil) { ($0.source, $0.connection) = (network.pods, .established) })
+    rules.append(
+      base.modifiedCopy(nil) { ($0.source, $0.connection) = (network.pods, .established) })
     for range in [network.pods] + network.local.filter({ !network.pods.contains($0) }) {
-      rules.append(base.modifiedCopy(nil) { ($0.destination, $0.connection) = (range, .established) })
+      rules.append(
+        base.modifiedCopy(nil) { ($0.destination, $0.connection) = (range, .established) })
       rules.append(
         base.modifiedCopy(Self.publishedTraffic) {
           ($0.destination, $0.connection) = (range, .translated(from: nil))
         })
     }
     for range in network.local {
-      if network.usesPlugins { rules.append(base.modifiedCopy(Self.podTraffic) { $0.source = range }) }
+      if network.usesPlugins {
+        rules.append(base.modifiedCopy(Self.podTraffic) { $0.source = range })
+      }
       rules += network.remote.map { source in
         base.modifiedCopy(Self.podTraffic) { ($0.source, $0.destination) = (source, range) }
       }
@@ -131,7 +135,9 @@ public struct ClusterTraffic: Sendable {
       [
         sender.modifiedCopy(nil) { $0.connection = .established },
         sender.modifiedCopy(Self.serviceTraffic) { $0.destination = network.services },
-        sender.modifiedCopy(Self.serviceTraffic) { $0.connection = .translated(from: network.services) },
+        sender.modifiedCopy(Self.serviceTraffic) {
+          $0.connection = .translated(from: network.services)
+        },
       ]
         + AllowedPeers.portGroups(.tcp, podPorts).map { ports in
           sender.modifiedCopy("TCP \(ports.list) from pods") { $0.ports = ports }
@@ -141,7 +147,8 @@ public struct ClusterTraffic: Sendable {
 
   private func outputRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .output, family: network.pods.family)
-    return interfaces.map { name in base.modifiedCopy(Self.outgoingTraffic) { $0.interface = name } }
+    return interfaces.map { name in base.modifiedCopy(Self.outgoingTraffic) { $0.interface = name }
+    }
       + [network.pods, network.services].map { range in
         base.modifiedCopy(Self.outgoingTraffic) { $0.destination = range }
       }
@@ -176,7 +183,8 @@ public struct ClusterTraffic: Sendable {
 }
 
 extension FirewallRule {
-  fileprivate func modifiedCopy(_ purpose: String?, _ change: (inout FirewallRule) -> Void) -> FirewallRule
+  fileprivate func modifiedCopy(_ purpose: String?, _ change: (inout FirewallRule) -> Void)
+    -> FirewallRule
   {
     var rule = self
     rule.purpose = purpose

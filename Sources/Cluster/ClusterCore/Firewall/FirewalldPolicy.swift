@@ -43,7 +43,9 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
     var update = FirewallUpdate(firewall: "firewalld")
     // firewalld itself accepts replies, translated connections and outgoing packets.
     update.rules = desired.filter { $0.chain != .output && $0.connection == nil }
-    func optionCommands(of option: String, in owner: String, from old: Set<String>, to new: Set<String>)
+    func optionCommands(
+      of option: String, in owner: String, from old: Set<String>, to new: Set<String>
+    )
       -> [String]
     {
       new.subtracting(old).sorted().map { "\(owner) --add-\(option)=\($0)\n" }

@@ -23,7 +23,8 @@ extension ClusterHealth {
       case "node":
         return isFindingOnNode(name, finding)
           && (affectsTraffic || finding.id.rank <= HealthFinding.ID.clockSkew.rank)
-          || isFindingOnNode(name, finding) && [.ingressDown, .proxyDown, .dnsDown].contains(finding.id)
+          || isFindingOnNode(name, finding)
+            && [.ingressDown, .proxyDown, .dnsDown].contains(finding.id)
       case "pod": return affectsTraffic && isFindingOnNode(node, finding)
       case "service": return affectsTraffic
       case "ingress", "gateway", "httproute", "grpcroute":

@@ -51,7 +51,8 @@ extension ClusterHealth {
     guard snapshot.backups != nil else { return "unknown" }
     let schedule = scheduledBackups.isEmpty && lastBackup != nil ? "; no scheduled backups" : ""
     guard let (host, success) = lastBackup else { return "none yet" + schedule }
-    return "\(UnitFormatter.formatDuration(seconds: ageInSeconds(of: success.time))) ago, \(success.location)"
+    return
+      "\(UnitFormatter.formatDuration(seconds: ageInSeconds(of: success.time))) ago, \(success.location)"
       + (isSingleHost ? "" : " (\(host))")
       + (success.omittedVolumes.map { "; incomplete, without \($0.text)" } ?? "") + schedule
   }
@@ -75,7 +76,8 @@ extension ClusterHealth {
     let offset = host.clockOffsetSeconds - medianClockOffset
     return start + [
       report.disks.map(\.availableBytes).min().map(UnitFormatter.formatBytes) ?? "?",
-      (offset < 0 ? "-" : "+") + UnitFormatter.formatDuration(seconds: abs(offset)), earliestExpiryText(isCA: false),
+      (offset < 0 ? "-" : "+") + UnitFormatter.formatDuration(seconds: abs(offset)),
+      earliestExpiryText(isCA: false),
       earliestExpiryText(isCA: true),
     ]
   }

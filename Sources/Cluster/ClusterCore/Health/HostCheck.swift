@@ -79,7 +79,8 @@ struct HostCheck {
       // Older releases listen on this port only on control plane hosts.
       let isCurrent = host.version.map { !VersionSkew.isOlder($0, cluster.local?.version ?? "") }
       if isControlPlane || isCurrent == true { return hostAgentDownFinding("is not running") }
-      return notCheckedFinding("it runs an older release, or its host agent is not running", fix: "")
+      return notCheckedFinding(
+        "it runs an older release, or its host agent is not running", fix: "")
     case .failed(let reason): return hostAgentDownFinding("does not respond: \(reason)")
     case .unreachable(let reason) where isAlive == false || isAlive == nil && isControlPlane:
       return makeFinding(
@@ -162,7 +163,8 @@ struct HostCheck {
           fix: "run 'keelson reset --force'\(onHost), then join again"))
     } else if report.registration == .missing {
       result.append(
-        makeFinding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: startFix))
+        makeFinding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: startFix)
+      )
     }
     if !report.reachesStore, !cluster.isSingleHost {
       result.append(

@@ -78,7 +78,8 @@ extension HostHealth.ComponentProblem: JSONRepresentable {
   public static func decode(_ json: JSONValue) -> Self? {
     func stringField(_ name: String) -> String { json[name]?.string ?? "" }
     let kind = OperationalProblem.Kind(rawValue: stringField("kind")) ?? .other
-    let problem = OperationalProblem(kind, subject: stringField("subject"), stringField("message"), fix: stringField("fix"))
+    let problem = OperationalProblem(
+      kind, subject: stringField("subject"), stringField("message"), fix: stringField("fix"))
     return Self(problem, of: stringField("component"))
   }
 

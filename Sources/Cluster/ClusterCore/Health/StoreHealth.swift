@@ -35,7 +35,9 @@ public struct StoreHealth: Sendable {
   /// The leader. A partitioned leader briefly still claims leadership, so it must also serve reads.
   var leader: MemberHealth? { members.first { $0.isLeader && $0.servesReads } }
   var largest: MemberHealth? {
-    members.filter { $0.failure == nil }.max { Self.quotaUsedPercent($0) < Self.quotaUsedPercent($1) }
+    members.filter { $0.failure == nil }.max {
+      Self.quotaUsedPercent($0) < Self.quotaUsedPercent($1)
+    }
   }
   var alarmNames: [String] { Set(members.flatMap(\.alarms).map(\.name)).sorted() }
 
@@ -82,7 +84,8 @@ public struct StoreHealth: Sendable {
     guard let largest, Self.quotaUsedPercent(largest) >= Self.warningPercent else { return [] }
     return [
       HealthFinding(
-        .storeAlmostFull, "the store uses \(Self.quotaUsageText(largest)), and rejects writes at its quota",
+        .storeAlmostFull,
+        "the store uses \(Self.quotaUsageText(largest)), and rejects writes at its quota",
         fix: noSpaceAdvice(largest))
     ]
   }

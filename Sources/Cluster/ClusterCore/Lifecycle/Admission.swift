@@ -57,7 +57,8 @@ public struct HostCertificateIdentity: Hashable, Sendable {
   /// Returns the record of a server that renews its certificates while the store is down. This is
   /// allowed because the store may need that server's member for a quorum. The member can be a
   /// voter before its host is in `servers`.
-  public func serverRecord(in servers: HostList, history: HostHistory) throws(HostList.Rejection) -> Host?
+  public func serverRecord(in servers: HostList, history: HostHistory) throws(HostList.Rejection)
+    -> Host?
   {
     let known = history.includingMissing(servers)
     return known[name]?.roles.isServer == true ? try host(in: known) : nil

@@ -28,7 +28,9 @@ public enum HostRemovalPlan {
   }
 
   /// Returns the record that `keelson hosts remove` on the host `localHost` removes.
-  public static func recordToRemove(named name: String, in list: HostList, localHost: Host, isRunning: Bool)
+  public static func recordToRemove(
+    named name: String, in list: HostList, localHost: Host, isRunning: Bool
+  )
     throws(LifecycleError) -> Host
   {
     if name == localHost.name { throw .removalOfLocalHost(name) }
@@ -38,7 +40,8 @@ public enum HostRemovalPlan {
   }
 
   /// Returns the record that `keelson reset` removes, or nil if the cluster has removed it already.
-  public static func recordToRemove(leaving localHost: Host, in list: HostList) throws(LifecycleError)
+  public static func recordToRemove(leaving localHost: Host, in list: HostList)
+    throws(LifecycleError)
     -> Host?
   {
     list.contains(localHost) ? try requireRemovableHost(localHost.name, in: list) : nil
@@ -74,7 +77,9 @@ public enum HostRemovalPlan {
       + "('kubectl get pv' lists them)."
   }
 
-  private static func requireRemovableHost(_ name: String, in list: HostList) throws(LifecycleError) -> Host {
+  private static func requireRemovableHost(_ name: String, in list: HostList) throws(LifecycleError)
+    -> Host
+  {
     do {
       return try list.requireRemovableHost(of: name)
     } catch {

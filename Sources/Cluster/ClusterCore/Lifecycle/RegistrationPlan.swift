@@ -13,7 +13,7 @@ public struct RegistrationPlan: Hashable, Sendable {
     /// Renews the certificates of a node, which makes the control plane host register it. That
     /// host's history may be more complete, so `conflict` applies only if the request fails.
     case requestRegistration(conflict: HostList.Rejection?)
-    /// Stores `announcement(of:in:)` again, after a restore has reverted it.
+    /// Stores `announcedRecord(of:in:)` again, after a restore has reverted it.
     case announce
     /// Stores this host's address and roles.
     case update
@@ -64,7 +64,9 @@ public struct RegistrationPlan: Hashable, Sendable {
   }
 
   /// Returns the record that makes the other hosts use a host's servers.
-  public static func announcedRecord(of host: Host, in list: HostList) throws(LifecycleError) -> Host {
+  public static func announcedRecord(of host: Host, in list: HostList) throws(LifecycleError)
+    -> Host
+  {
     guard list.hosts.isEmpty || list.contains(host) else { throw .hostRemoved(host.name) }
     var serving = host
     serving.isServing = true
@@ -81,7 +83,9 @@ public struct RegistrationPlan: Hashable, Sendable {
 extension HostHistory {
   /// Returns the record for a host that the store has lost. Throws if the host was removed or
   /// conflicts with another.
-  public func hostRecord(registering host: Host, in list: HostList) throws(HostList.Rejection) -> Host {
+  public func hostRecord(registering host: Host, in list: HostList) throws(HostList.Rejection)
+    -> Host
+  {
     try checkRegistration(of: host, in: list)
     return list.hosts.first { $0.uid == host.uid } ?? host
   }

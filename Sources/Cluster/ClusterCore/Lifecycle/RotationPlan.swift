@@ -54,7 +54,9 @@ public struct RotationPlan: Hashable, Sendable {
       pending = hosts.all
     }
     func appendDueSteps() {
-      while case let (step, due) = nextStep(from: state, pending: pending), due <= now { append(step) }
+      while case let (step, due) = nextStep(from: state, pending: pending), due <= now {
+        append(step)
+      }
     }
     appendDueSteps()
     guard isRequested else { return steps }

@@ -43,7 +43,7 @@ public struct StartPlan: Hashable, Sendable {
     /// Stores this host's CAs, unless the store has CAs.
     case uploadCAs
     case labelNode
-    /// Stores `RegistrationPlan.announcement`, so that other hosts use this host's servers.
+    /// Stores `RegistrationPlan.announcedRecord`, so that other hosts use this host's servers.
     case announce
     /// Saves the store's server list. The host counts as announced only after this step.
     case saveServers

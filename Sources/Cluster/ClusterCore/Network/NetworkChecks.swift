@@ -82,10 +82,13 @@ public struct NetworkChecks: Sendable {
       + "'keelson help host-networks'"
     return switch check {
     case .podToPod:
-      OperationalProblem(.podNetwork, "the pods of \(node) cannot reach each other: \(reason)", fix: fix)
-    case .hostToPod: OperationalProblem(.podNetwork, "\(node) cannot reach its own pods: \(reason)", fix: fix)
+      OperationalProblem(
+        .podNetwork, "the pods of \(node) cannot reach each other: \(reason)", fix: fix)
+    case .hostToPod:
+      OperationalProblem(.podNetwork, "\(node) cannot reach its own pods: \(reason)", fix: fix)
     case .dns:
-      OperationalProblem(.clusterDNS, "the pods of \(node) cannot reach the cluster DNS: \(reason)", fix: fix)
+      OperationalProblem(
+        .clusterDNS, "the pods of \(node) cannot reach the cluster DNS: \(reason)", fix: fix)
     case .service:
       OperationalProblem(
         .service, "the pods of \(node) cannot reach the Service \"kubernetes\": \(reason)", fix: fix

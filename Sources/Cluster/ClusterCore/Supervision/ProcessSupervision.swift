@@ -55,7 +55,9 @@ public struct ProcessSupervision: Core, Sendable {
 
   public init() {}
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     let isProbeDue = probeDue.map { $0 <= now } ?? false

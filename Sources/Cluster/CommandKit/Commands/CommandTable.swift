@@ -54,7 +54,9 @@ public struct CommandTable: Sendable {
 
   private func reportUnknownCommand(_ name: String) -> Int32 {
     let names = visibleRows.flatMap { [$0.name] + $0.aliases }
-    let guess = SpellingSuggester.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" }
+    let guess = SpellingSuggester.nearest(to: name, among: names).map {
+      "; did you mean \"\($0)\"?"
+    }
     let hint = substitutes[name].map { "; use \($0)" } ?? guess ?? ""
     printError("unknown command \"\(name)\" for \"\(program)\"\(hint)")
     printError("Run '\(program) help' to list the commands.")

@@ -3,7 +3,9 @@ import Linux
 
 /// Prompts for confirmation on the terminal, and throws unless the user agrees. `operation` and
 /// `effect` form a sentence, such as "the restore" and "stops the pods".
-public func requireConfirmation(_ operation: String, which effect: String, flag: String = "--yes") throws {
+public func requireConfirmation(_ operation: String, which effect: String, flag: String = "--yes")
+  throws
+{
   guard StandardStream.input.isTerminal else {
     throw CommandError(
       "confirmation required: \(operation) \(effect)", advice: "to continue, use \(flag)")

@@ -18,7 +18,8 @@ public func escapingControlCharacters(_ text: String) -> Bytes {
   func isControlCharacter(_ value: UInt32) -> Bool {
     value < 0x20 && value != 0x0A && value != 0x09 || (0x7F...0x9F).contains(value)
   }
-  guard bytes.firstOffset(where: { $0 == 0xC2 || $0 < 0x80 && isControlCharacter(UInt32($0)) }) != nil
+  guard
+    bytes.firstOffset(where: { $0 == 0xC2 || $0 < 0x80 && isControlCharacter(UInt32($0)) }) != nil
   else { return bytes }
   var result = String.UnicodeScalarView()
   for scalar in text.unicodeScalars {

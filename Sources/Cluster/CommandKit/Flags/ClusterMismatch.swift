@@ -27,7 +27,8 @@ public final class ClusterMismatch: Sendable {
     let selectedName = (selected.map { "\($0.server.authority) of " } ?? "that of ") + "$KUBECONFIG"
     target =
       usesStore ? "\(localName), not \(selectedName)" : "\(selectedName), not \(localName)"
-    let readsInput = usesStore && values.isGiven("filename") && values.repeatedValues("filename") == ["-"]
+    let readsInput =
+      usesStore && values.isGiven("filename") && values.repeatedValues("filename") == ["-"]
     isInteractive =
       !(values.isGiven("yes") && values.boolean("yes"))
       && (StandardStream.input.isTerminal || readsInput && StandardStream.error.isTerminal)

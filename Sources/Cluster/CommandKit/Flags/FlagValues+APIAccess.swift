@@ -15,7 +15,8 @@ extension FlagValues {
     let files = ["api-cert", "api-key", "api-cacert"].map { text($0) }
     if endpoints.isEmpty, files.allSatisfy(\.isEmpty) { return nil }
     guard !endpoints.isEmpty, !files.contains(where: \.isEmpty) else {
-      throw InvalidFlagError("--\(servers), --api-cacert, --api-cert and --api-key must be used together")
+      throw InvalidFlagError(
+        "--\(servers), --api-cacert, --api-cert and --api-key must be used together")
     }
     let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
     let tls = try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
@@ -25,8 +26,11 @@ extension FlagValues {
     return (endpoints, ChannelSettings(tls: tls, workers: workers))
   }
 
-  private static func parseEndpoint(_ text: String, flag: String) throws(InvalidFlagError) -> Endpoint {
-    let invalidValue = InvalidFlagError("--\(flag): expected HOST:PORT addresses, such as 192.0.2.10:6443")
+  private static func parseEndpoint(_ text: String, flag: String) throws(InvalidFlagError)
+    -> Endpoint
+  {
+    let invalidValue = InvalidFlagError(
+      "--\(flag): expected HOST:PORT addresses, such as 192.0.2.10:6443")
     guard let url = try? URL(text.hasPrefix("https://") ? text : "https://" + text) else {
       throw invalidValue
     }

@@ -15,7 +15,9 @@ extension FlagValues {
     v4: IPv4Range, v6: IPRange?
   ) {
     let ranges = try ipRanges(name, freeBitsMin: freeBitsMin)
-    guard let first = ranges[0].ipv4 else { throw Self.invalidRangesError(name, freeBitsMin: freeBitsMin) }
+    guard let first = ranges[0].ipv4 else {
+      throw Self.invalidRangesError(name, freeBitsMin: freeBitsMin)
+    }
     return (first, ranges.first(of: .v6))
   }
 

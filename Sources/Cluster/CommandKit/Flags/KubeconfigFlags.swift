@@ -18,10 +18,11 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// Whether a flag of `declareAPIAccess` selects the cluster.
+  /// Whether a flag of `declareAPIAccessFlags` selects the cluster.
   public var hasKubeconfigFlag: Bool { ["kubeconfig", "context", "dir"].contains(where: isGiven) }
 
-  /// Creates a client from the flags of `declareAPIAccess`. See `ClusterMismatch` for its writes.
+  /// Creates a client from the flags of `declareAPIAccessFlags`. See `ClusterMismatch` for its
+  /// writes.
   public func apiClient(bodyBytesMax: Int = 16 << 20, loop: EventLoop) throws -> APIClient {
     var client = try APIClient(kubeconfigContext(), bodyBytesMax: bodyBytesMax, loop: loop)
     if let mismatch = ClusterMismatch(self, usesStore: false) {

@@ -36,7 +36,9 @@ extension FlagValues {
     let credentials = StoreCredentials(
       trustedCAs: givenText("cacert"), certificate: givenText("cert"), key: givenText("key"))
     guard flagEndpoints.isEmpty, credentials == StoreCredentials() else {
-      return (flagEndpoints.isEmpty ? LocalStoreFinder.memberEndpoints : flagEndpoints, credentials, nil)
+      return (
+        flagEndpoints.isEmpty ? LocalStoreFinder.memberEndpoints : flagEndpoints, credentials, nil
+      )
     }
     do {
       let store = try LocalStoreFinder(on: .process)
@@ -52,7 +54,8 @@ extension FlagValues {
     // Shorter keepalive times would keep the event loop busy.
     func clampedDuration(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(
-      keepaliveTime: clampedDuration("keepalive-time"), keepaliveTimeout: clampedDuration("keepalive-timeout"))
+      keepaliveTime: clampedDuration("keepalive-time"),
+      keepaliveTimeout: clampedDuration("keepalive-timeout"))
     return try StoreClient(
       endpoints: endpoints, credentials: credentials, options: options, loop: loop)
   }

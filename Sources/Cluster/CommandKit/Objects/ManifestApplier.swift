@@ -57,7 +57,8 @@ public struct ManifestApplier {
     of manifests: [Manifest], _ apply: ManifestApplyPlanner
   ) async throws -> ClusterView {
     try await access.readViewWithParams(
-      of: ManifestApplyPlanner.keysToRead(of: manifests), below: apply.admissionKeyPrefixes(of: manifests))
+      of: ManifestApplyPlanner.keysToRead(of: manifests),
+      below: apply.admissionKeyPrefixes(of: manifests))
   }
 
   /// Creates a system namespace if it does not exist.
@@ -91,7 +92,8 @@ public struct ManifestApplier {
           let patched = mode == .clientSide ? view[manifest.key]?.json : nil
           warnings.print(patched.map(manifest.warnings(beforePatching:)) ?? [])
           warnings.print(
-            WriteWarnings.deprecationWarnings(manifest.served) + WriteWarnings.contentWarnings(of: change.intent)
+            WriteWarnings.deprecationWarnings(manifest.served)
+              + WriteWarnings.contentWarnings(of: change.intent)
               + transaction.warnings + SidecarHint.warnings(about: manifest))
           guard patched != nil else { return change.outcome }
           return transaction.writes.isEmpty ? .unchanged : .configured
@@ -106,7 +108,9 @@ public struct ManifestApplier {
   }
 
   /// Commits the change and returns its Txn, or nil after a conflict.
-  private func commit(_ change: ManifestApplyPlanner.ManifestWrite) async throws -> ObjectTransaction? {
+  private func commit(_ change: ManifestApplyPlanner.ManifestWrite) async throws
+    -> ObjectTransaction?
+  {
     var transaction = change.transaction
     if let step = change.delegated {
       guard let admitted = try await access.admittedTransaction(step) else { return nil }

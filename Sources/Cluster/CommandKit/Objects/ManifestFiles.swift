@@ -31,7 +31,8 @@ public struct ManifestFiles {
     manifests: [Manifest], input: ManifestInput
   ) {
     let input = ManifestInput(
-      files: try await readInputFiles(), namespace: namespace, isNamespaceGiven: values.isGiven("namespace"))
+      files: try await readInputFiles(), namespace: namespace,
+      isNamespaceGiven: values.isGiven("namespace"))
     let reader = try await input.parseManifests(definitions: definitions)
     for warning in reader.warnings { printError("Warning: \(warning)") }
     try requireNoProblems(reader)

@@ -19,14 +19,17 @@ public struct ManifestInput: Sendable {
   }
 
   /// Parses the files. `definitions` is called only if they have a kind that is not built in.
-  public func parseManifests(definitions: () async throws -> ClusterView) async throws -> ManifestReader {
+  public func parseManifests(definitions: () async throws -> ClusterView) async throws
+    -> ManifestReader
+  {
     let reader = parseManifests(APITypes())
     guard !reader.unknownKinds.isEmpty else { return reader }
     let apply = ManifestApplyPlanner(
       registry: ObjectRegistry(writer: "keelson"), mode: .serverSide(force: true))
     return parseManifests(
       apply.apiTypes(
-        after: reader.manifests, in: try await definitions(), context: DirectObjectClient.makePlanContext()))
+        after: reader.manifests, in: try await definitions(),
+        context: DirectObjectClient.makePlanContext()))
   }
 
   private func parseManifests(_ types: APITypes) -> ManifestReader {

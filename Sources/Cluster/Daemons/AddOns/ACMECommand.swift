@@ -19,7 +19,8 @@ extension Command {
       }
       return runAddOnProcess("acme", values) { client, _, logger in
         try CertificateIssuer(
-          server: values.text("acme-server"), email: textIfNotEmpty("email"), caFile: textIfNotEmpty("ca-file"),
+          server: values.text("acme-server"), email: textIfNotEmpty("email"),
+          caFile: textIfNotEmpty("ca-file"),
           client: client, logger: logger
         ).start()
       }

@@ -22,7 +22,8 @@ extension FlagValues {
   {
     let addresses = try repeatedValues("listen").map { text in
       guard let address = SocketAddress(flag: text) else {
-        throw InvalidFlagError("--listen \(text): expected an IP address and a port, such as 127.0.0.1:8443")
+        throw InvalidFlagError(
+          "--listen \(text): expected an IP address and a port, such as 127.0.0.1:8443")
       }
       return address
     }

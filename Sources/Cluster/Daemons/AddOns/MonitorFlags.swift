@@ -58,7 +58,8 @@ struct MonitorFlags {
   func settings() throws(InvalidFlagError) -> MonitorSettings {
     let (directory, interval) = (values.text("data-dir"), values.duration("interval"))
     guard !directory.isEmpty else {
-      throw InvalidFlagError("--data-dir is required: specify the directory in which to store metrics")
+      throw InvalidFlagError(
+        "--data-dir is required: specify the directory in which to store metrics")
     }
     guard ScrapeSettings.intervals.contains(interval) else {
       throw InvalidFlagError("--interval: expected a duration from 1s to 24h")
@@ -91,7 +92,9 @@ struct MonitorFlags {
     return settings
   }
 
-  private func clusterStatusProvider() throws(InvalidFlagError) -> (@Sendable () async throws -> Bytes)? {
+  private func clusterStatusProvider() throws(InvalidFlagError) -> (
+    @Sendable () async throws -> Bytes
+  )? {
     guard let directory = values.givenText("cluster-dir") else { return nil }
     do {
       return try StatusProgram(directory: directory, format: .prometheus).backgroundOutputProvider()
@@ -104,7 +107,8 @@ struct MonitorFlags {
     let text = values.text("external-url")
     if text == "auto" { return nil }
     guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
-      throw InvalidFlagError("--external-url: expected \"auto\" or a URL such as https://metrics.example")
+      throw InvalidFlagError(
+        "--external-url: expected \"auto\" or a URL such as https://metrics.example")
     }
     return text.hasSuffix(bytes: "/") ? String(text.dropLast()) : text
   }

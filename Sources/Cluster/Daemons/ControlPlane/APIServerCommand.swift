@@ -121,13 +121,15 @@ public struct APIServerFlags {
     let texts = values.text("bind-address").split(byte: ",")
     let hosts = texts.compactMap { SocketHost(String($0)) }
     guard let host = hosts.first, hosts.count == texts.count else {
-      throw InvalidFlagError("--bind-address: expected an IP address, or several separated by commas")
+      throw InvalidFlagError(
+        "--bind-address: expected an IP address, or several separated by commas")
     }
     guard let port = UInt16(exactly: values.integer("secure-port")) else {
       throw InvalidFlagError("--secure-port: must be between 0 and 65535")
     }
     var configuration = APIServerConfiguration(
-      core: try coreConfiguration(), address: SocketAddress(host, port: port), tls: try servingTLSContext())
+      core: try coreConfiguration(), address: SocketAddress(host, port: port),
+      tls: try servingTLSContext())
     configuration.additionalHosts = Array(hosts.dropFirst())
     configuration.predecessor = try values.predecessorPID()
     configuration.tokens = try tokenKeys()
@@ -189,7 +191,8 @@ public struct APIServerFlags {
       throw InvalidFlagError(
         "--kubelet-client-certificate requires --kubelet-certificate-authority")
     }
-    return try makeTLSContext(.client(clientCredentials, trustedFile: caFile, protocols: ["http/1.1"]))
+    return try makeTLSContext(
+      .client(clientCredentials, trustedFile: caFile, protocols: ["http/1.1"]))
   }
 
   private func tokenKeys() throws(InvalidFlagError) -> TokenKeys? {

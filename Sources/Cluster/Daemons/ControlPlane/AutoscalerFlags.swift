@@ -60,7 +60,9 @@ public enum AutoscalerFlags {
   }
 
   /// Validates the flags, and returns the values of those that are set, by name.
-  public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String: String] {
+  public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String:
+    String]
+  {
     let settings = try settings(values)
     var texts = [tolerance: "\(settings.tolerance)"]
     for (name, field, _) in durations {

@@ -42,7 +42,9 @@ public enum BalancerFlags {
   }
 
   /// Validates the flags, and returns the values of those that are set, by name.
-  public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String: String] {
+  public static func explicitValues(_ values: FlagValues) throws(InvalidFlagError) -> [String:
+    String]
+  {
     let settings = try settings(values)
     // The program's existence is checked only here. The controller manager must start even if the
     // program is missing, because the rest of the cluster depends on the controller manager.

@@ -161,10 +161,13 @@ struct ComponentCommand: Sendable {
     _ reconcilers: [any Reconciler], _ values: FlagValues
   ) -> [any Reconciler]? {
     guard values.isGiven("only") else { return reconcilers }
-    let requestedNames = values.repeatedValues("only").flatMap { $0.split(byte: ",").map(String.init) }
+    let requestedNames = values.repeatedValues("only").flatMap {
+      $0.split(byte: ",").map(String.init)
+    }
     let names = reconcilers.map(\.name)
     for name in requestedNames where !names.contains(name) {
-      let hint = SpellingSuggester.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
+      let hint =
+        SpellingSuggester.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
       printError(
         "--only: unknown controller \"\(name)\"\(hint) Available: \(names.joined(separator: ", "))")
       return nil

@@ -26,7 +26,9 @@ struct ExternalCallRunner {
     loop.offload(to: workers, { Self.runProgram(of: call, by: deadline) }, completion: finish)
   }
 
-  private static func runProgram(of call: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome {
+  private static func runProgram(of call: ExternalCall, by deadline: Instant)
+    -> ExternalCall.Outcome
+  {
     let timeoutMessage = "\(call.program) timed out after \(call.timeout.milliseconds / 1000)s"
     guard Machine.now() < deadline else { return .failed(reason: timeoutMessage) }
     do {

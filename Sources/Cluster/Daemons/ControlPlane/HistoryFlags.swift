@@ -34,7 +34,9 @@ public struct HistoryFlags {
   public func settings() throws(InvalidFlagError) -> HistorySettings {
     guard let retention = Duration(textWithDays: values.text("history-retention")),
       retention >= .zero
-    else { throw InvalidFlagError("--history-retention: expected a duration such as 36h or 30d, or 0") }
+    else {
+      throw InvalidFlagError("--history-retention: expected a duration such as 36h or 30d, or 0")
+    }
     guard let size = Quantity(values.text("history-max-size"))?.value,
       (1 << 20...16 << 30).contains(size)
     else { throw InvalidFlagError("--history-max-size: expected a size between 1Mi and 16Gi") }

@@ -7,7 +7,9 @@ public import Reconcilers
 extension FlagValues {
   /// Reads the KubeSchedulerConfiguration that a flag names, or returns the default profiles if it
   /// is not set.
-  public func schedulerConfiguration(_ flag: String) throws(InvalidFlagError) -> SchedulerConfiguration {
+  public func schedulerConfiguration(_ flag: String) throws(InvalidFlagError)
+    -> SchedulerConfiguration
+  {
     guard isGiven(flag) else { return SchedulerConfiguration() }
     do {
       return try SchedulerConfiguration(file: text(flag))

@@ -39,7 +39,9 @@ enum SigningFlags {
       help: "PEM private key used to sign the tokens in service account token Secrets")
   }
 
-  static func tokenSigner(_ values: FlagValues) throws(InvalidFlagError) -> TokenSecretReconciler.Sign? {
+  static func tokenSigner(_ values: FlagValues) throws(InvalidFlagError) -> TokenSecretReconciler
+    .Sign?
+  {
     guard !values.text(tokenKey).isEmpty else { return nil }
     let signer = try parseFile(tokenKey, values) { try TokenSigner(PrivateKey(pem: $0)) }
     // On failure this returns nil, which the reconciler reports.

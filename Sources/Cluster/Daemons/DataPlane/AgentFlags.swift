@@ -162,7 +162,8 @@ public struct AgentFlags {
         "--node: a valid node name is required, such as node-1 (lowercase letters, digits, "
           + "'-' and '.')")
     }
-    let directory = try resolvedPath("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).nodePath(node)
+    let directory =
+      try resolvedPath("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).nodePath(node)
     var configuration = AgentConfiguration(
       node: node, directory: try resolvedDirectory(directory),
       address: address, backoff: try backoff(),
@@ -253,7 +254,9 @@ public struct AgentFlags {
       throw InvalidFlagError("--cluster-dns: expected IP addresses, such as 10.96.0.10")
     }
     network.clusterDomain = values.text("cluster-domain")
-    if values.isGiven("resolv-conf") { network.resolverFile = try resolvedPath("resolv-conf") ?? "" }
+    if values.isGiven("resolv-conf") {
+      network.resolverFile = try resolvedPath("resolv-conf") ?? ""
+    }
     network.allowedUnsafeSysctls = values.listValue("allowed-unsafe-sysctls")
     return network
   }

@@ -23,7 +23,9 @@ public struct BGPFlags {
   public init(_ values: FlagValues) throws(InvalidFlagError) {
     if values.isGiven("bgp-as") {
       asNumber = BGPSettings.parseASNumber(values.text("bgp-as"))
-      guard asNumber != nil else { throw InvalidFlagError("--bgp-as: expected \(Self.asNumberRange)") }
+      guard asNumber != nil else {
+        throw InvalidFlagError("--bgp-as: expected \(Self.asNumberRange)")
+      }
     }
     guard values.isGiven("bgp-peer") else { return }
     var peers: [BGPPeer] = []

@@ -32,7 +32,8 @@ extension AgentFlags {
 
   public func logRotation() throws(InvalidFlagError) -> LogRotation {
     guard let size = Quantity(values.text("container-log-max-size")), size.value >= 1024 else {
-      throw InvalidFlagError("--container-log-max-size: expected a size of at least 1Ki, such as 10Mi")
+      throw InvalidFlagError(
+        "--container-log-max-size: expected a size of at least 1Ki, such as 10Mi")
     }
     let count = values.integer("container-log-max-files")
     guard (2...1000).contains(count) else {

@@ -75,7 +75,9 @@ struct DNSFlags {
   func settings() throws(InvalidFlagError) -> DNSSettings {
     // An empty domain is replaced by the default. `keelson up` passes the agents' value, in which
     // empty means "no search list".
-    guard let domain = DomainName(textIfNotEmpty("cluster-domain") ?? NetworkSettings().clusterDomain) else {
+    guard
+      let domain = DomainName(textIfNotEmpty("cluster-domain") ?? NetworkSettings().clusterDomain)
+    else {
       throw InvalidFlagError("--cluster-domain: expected a domain name, such as cluster.local")
     }
     let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
@@ -104,7 +106,8 @@ struct DNSFlags {
       return IPEndpoint(services.first.advanced(by: 10), port: 53)
     }
     // A socket on 0.0.0.0 could respond from a different address than the one that was queried.
-    guard let address = Self.parseServerAddress(text), case .v4(let bits) = address.host, bits != 0 else {
+    guard let address = Self.parseServerAddress(text), case .v4(let bits) = address.host, bits != 0
+    else {
       throw InvalidFlagError(
         "--listen: expected an IPv4 address and a port, such as 10.96.0.10:53; "
           + "0.0.0.0 is not allowed")
@@ -126,7 +129,9 @@ struct DNSFlags {
 
   private func upstreams() throws(InvalidFlagError) -> DNSSettings.UpstreamSource {
     let forwarders = values.listValue("forward")
-    if forwarders.isEmpty, let path = textIfNotEmpty("resolv-conf") { return .resolvConf(path: path) }
+    if forwarders.isEmpty, let path = textIfNotEmpty("resolv-conf") {
+      return .resolvConf(path: path)
+    }
     let servers = forwarders.compactMap(Self.parseServerAddress)
     guard servers.count == forwarders.count else {
       throw InvalidFlagError(

@@ -46,8 +46,10 @@ struct EvictionFlags {
   func settings() throws(InvalidFlagError) -> EvictionSettings {
     let amounts = "100Mi, 5% or 5%:1Gi (5% of capacity, up to 1Gi)"
     var settings = EvictionSettings()
-    settings.hard = try parseSignalValues("eviction-hard", "<", like: amounts, EvictionThreshold.init)
-    settings.soft = try parseSignalValues("eviction-soft", "<", like: amounts, EvictionThreshold.init)
+    settings.hard = try parseSignalValues(
+      "eviction-hard", "<", like: amounts, EvictionThreshold.init)
+    settings.soft = try parseSignalValues(
+      "eviction-soft", "<", like: amounts, EvictionThreshold.init)
     settings.minimumReclaim = try parseSignalValues(
       "eviction-minimum-reclaim", "=", like: amounts, EvictionThreshold.init)
     settings.softPeriods = try parseSignalValues("eviction-soft-grace-period", "=", like: "1m30s") {

@@ -83,14 +83,16 @@ struct NodeFlags {
         }
       }
     }
-    let isDisabled = values.isGiven("system-reserved") && values.listValue("system-reserved").isEmpty
+    let isDisabled =
+      values.isGiven("system-reserved") && values.listValue("system-reserved").isEmpty
     if !isDisabled, !resources.hasReservation(.memory) {
       _ = resources.addReservation(.memory, Self.memoryDefault)
     }
     let pids = values.text("pod-max-pids")
     if pids != "-1", pids != "0" {
       guard let limit = EvictionThreshold(pids) else {
-        throw InvalidFlagError("--pod-max-pids: expected a number such as 4096, a percentage, or -1")
+        throw InvalidFlagError(
+          "--pod-max-pids: expected a number such as 4096, a percentage, or -1")
       }
       resources.podPIDsMax = limit
       resources.requiresPIDLimits = values.isGiven("pod-max-pids")
@@ -147,7 +149,8 @@ struct NodeFlags {
             + "KEY:EFFECT, where EFFECT is NoSchedule, PreferNoSchedule or NoExecute")
       }
       guard !taints.contains(where: { $0.key == key && $0.effect == effect }) else {
-        throw InvalidFlagError("--register-with-taints: \(key):\(effect.rawValue) is listed more than once")
+        throw InvalidFlagError(
+          "--register-with-taints: \(key):\(effect.rawValue) is listed more than once")
       }
       taints.append(Taint(key: key, value: value, effect: effect))
     }
@@ -175,7 +178,8 @@ struct NodeFlags {
 
   private func runtimeHandlers() throws(InvalidFlagError) -> RuntimeHandlers {
     var handlers = RuntimeHandlers.wellKnown
-    for (name, path) in try keyValuePairs("runtime-handler", example: "youki=/usr/local/bin/youki") {
+    for (name, path) in try keyValuePairs("runtime-handler", example: "youki=/usr/local/bin/youki")
+    {
       guard NameSyntax.isDNSLabel(name[...].utf8), name != RuntimeClass.process.rawValue else {
         throw InvalidFlagError(
           "--runtime-handler: invalid name \"\(name)\": use lowercase letters, digits and '-'; "
@@ -199,14 +203,17 @@ struct NodeFlags {
 
   /// Reads a list of KEY=VALUE entries, sorted by key. As with the kubelet, spaces are ignored and
   /// the last value of a key is used.
-  private func keyValuePairs(_ flag: String, example: String) throws(InvalidFlagError) -> [(String, String)] {
+  private func keyValuePairs(_ flag: String, example: String) throws(InvalidFlagError) -> [(
+    String, String
+  )] {
     func trimmed(_ text: Substring) -> String {
       String(String(text.drop { $0 == " " }.reversed().drop { $0 == " " }).reversed())
     }
     var pairs: [String: String] = [:]
     for entry in values.listValue(flag) {
       guard let parts = entry.split(atFirst: "=") else {
-        throw InvalidFlagError("--\(flag): invalid entry \"\(entry)\": expected a value such as \(example)")
+        throw InvalidFlagError(
+          "--\(flag): invalid entry \"\(entry)\": expected a value such as \(example)")
       }
       pairs[trimmed(parts.before)] = trimmed(parts.after)
     }

@@ -42,7 +42,8 @@ extension Command {
       }
       do throws(Errno) {
         let runc = InMemoryRuncBinary()
-        let directory = try SupervisorTemplateProcess.serveForkRequests(podsDirectory: values.text("pods"), runc: runc)
+        let directory = try SupervisorTemplateProcess.serveForkRequests(
+          podsDirectory: values.text("pods"), runc: runc)
         return directory.map { supervisePod(directory: $0, runc: runc) } ?? 0
       } catch {
         printError("supervisor-template: \(error)")
@@ -52,7 +53,9 @@ extension Command {
   }
 }
 
-private func supervisePod(directory: PodDirectory, runc: InMemoryRuncBinary = InMemoryRuncBinary()) -> Int32 {
+private func supervisePod(directory: PodDirectory, runc: InMemoryRuncBinary = InMemoryRuncBinary())
+  -> Int32
+{
   do {
     let loop = try EventLoop()
     let logger = Logger("pod-supervisor")

@@ -91,7 +91,8 @@ public struct ProxyFlags {
     settings.scheduler = try scheduler()
     settings.overlay = try overlay()
     try BGPFlags(values).apply(to: &settings.bgp)
-    try Self.validateIPFamilies(settings.overlay, settings.bgp, families: settings.networks.map(\.family))
+    try Self.validateIPFamilies(
+      settings.overlay, settings.bgp, families: settings.networks.map(\.family))
     settings.routesPods = values.boolean("pod-routes")
     guard settings.routesPods || settings.overlay != .wireguard else {
       throw InvalidFlagError(
@@ -135,7 +136,8 @@ public struct ProxyFlags {
           + "to --node-ip, --cluster-cidr and --service-cidr, or use --overlay none")
     }
     if overlay == .ipip, families.contains(.v6) {
-      throw InvalidFlagError("--overlay ipip does not support IPv6; for dual-stack, use vxlan or wireguard")
+      throw InvalidFlagError(
+        "--overlay ipip does not support IPv6; for dual-stack, use vxlan or wireguard")
     }
     if let peer = bgp.peers.first(where: { !families.contains($0.address.family) }) {
       throw InvalidFlagError(
@@ -156,10 +158,12 @@ public struct ProxyFlags {
     let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
     guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
       let flag = pods.map(\.family) == addresses.map(\.family) ? "service-cidr" : "cluster-cidr"
-      throw InvalidFlagError("--\(flag) must use the same IP families as --node-ip (IPv4, IPv6 or both)")
+      throw InvalidFlagError(
+        "--\(flag) must use the same IP families as --node-ip (IPv4, IPv6 or both)")
     }
     return addresses.indices.map {
-      NodeNetworkSettings(nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])
+      NodeNetworkSettings(
+        nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])
     }
   }
 

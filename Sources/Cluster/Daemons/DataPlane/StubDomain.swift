@@ -11,7 +11,9 @@ public struct StubDomain: CustomStringConvertible {
   public var description: String { "\(domain.labels.joined(separator: "."))=\(server)" }
 
   /// Parses the values of a flag, each of the form DOMAIN=ADDRESS[:PORT].
-  public static func parseAll(_ texts: [String], flag: String) throws(InvalidFlagError) -> [StubDomain] {
+  public static func parseAll(_ texts: [String], flag: String) throws(InvalidFlagError)
+    -> [StubDomain]
+  {
     try texts.map { text throws(InvalidFlagError) in
       guard let (name, address) = text.split(atFirst: "="),
         name.utf8.allSatisfy({ $0 > 32 && $0 < 127 && $0 != UInt8(ascii: "*") }),

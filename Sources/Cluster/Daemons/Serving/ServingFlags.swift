@@ -7,7 +7,8 @@ public import Linux
 extension FlagValues {
   func socketAddress(_ name: String) throws(InvalidFlagError) -> SocketAddress {
     guard let address = SocketAddress(flag: text(name)) else {
-      throw InvalidFlagError("--\(name): expected an IP address and a port, such as 127.0.0.1:10257")
+      throw InvalidFlagError(
+        "--\(name): expected an IP address and a port, such as 127.0.0.1:10257")
     }
     return address
   }

@@ -39,7 +39,8 @@ public struct StatusProgram: Sendable {
     return {
       try await withCheckedThrowingContinuation { continuation in
         worker.run {
-          continuation.resume(with: Result { try PrivateRoot.isEntered ? requestFromSupervisor() : run() })
+          continuation.resume(
+            with: Result { try PrivateRoot.isEntered ? requestFromSupervisor() : run() })
         }
       }
     }

@@ -20,7 +20,8 @@ extension Command {
     }
     let configuration: StoreConfiguration
     do {
-      configuration = try EtcdOptions.parseConfiguration(arguments, environment: environmentVariables())
+      configuration = try EtcdOptions.parseConfiguration(
+        arguments, environment: environmentVariables())
     } catch {
       printError("error verifying flags, \(error). See 'keelson store serve --help'.")
       return 2

@@ -42,7 +42,8 @@ final class HistoryService {
   private var isClosed = false
 
   init(
-    _ configuration: HistoryConfiguration, store: StoreEffectExecutor, dispatcher: RequestDispatcher,
+    _ configuration: HistoryConfiguration, store: StoreEffectExecutor,
+    dispatcher: RequestDispatcher,
     metrics: MetricsRegistry, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     (self.configuration, self.store, self.dispatcher) = (configuration, store, dispatcher)
@@ -125,7 +126,9 @@ final class HistoryService {
   private func stepWorker() {
     guard !isStepping else { return }
     due = nil
-    guard let worker = worker ?? openWorker() else { return scheduleStep(after: .milliseconds(200)) }
+    guard let worker = worker ?? openWorker() else {
+      return scheduleStep(after: .milliseconds(200))
+    }
     let events = exchange(&pending, with: [])
     (isStepping, pendingBytes) = (true, 0)
     loop.offload(to: thread) {
@@ -144,7 +147,9 @@ final class HistoryService {
   private func openWorker() -> HistoryWorker? {
     var reason: String?
     do { worker = try HistoryWorker.open(configuration, loop: loop) } catch { reason = "\(error)" }
-    if updateFailureState(isFailing: worker == nil) { reason = reason ?? "another process has locked it" }
+    if updateFailureState(isFailing: worker == nil) {
+      reason = reason ?? "another process has locked it"
+    }
     reason = reason.map { "\(configuration.directory): \($0)" }
     if let reason, openFailure == nil {
       logger.warn("cannot record the history; retrying", ["reason": reason])
@@ -174,7 +179,8 @@ final class HistoryService {
       guard let endpoint = configuration.peers?.endpoints[peer] else { return }
       peers?.send(HTTPClient.Request("GET", target), to: .init(endpoint), timeout: .seconds(30)) {
         [weak self] outcome in
-        self?.enqueueEvent(.fetched((try? outcome.get()).flatMap { $0.status == .ok ? $0.body : nil }))
+        self?.enqueueEvent(
+          .fetched((try? outcome.get()).flatMap { $0.status == .ok ? $0.body : nil }))
       }
     }
   }

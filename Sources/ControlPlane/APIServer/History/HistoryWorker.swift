@@ -52,5 +52,7 @@ final class HistoryWorker: Sendable {
     }
   }
 
-  private static var now: ClockReading { ClockReading(instant: Machine.now(), wall: Machine.wallTime()) }
+  private static var now: ClockReading {
+    ClockReading(instant: Machine.now(), wall: Machine.wallTime())
+  }
 }

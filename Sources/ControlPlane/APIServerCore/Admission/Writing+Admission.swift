@@ -9,8 +9,8 @@ extension WriteRequest {
   mutating func prepareAdmission(_ exchange: inout RequestState) throws(APIStatus) {
     guard !serving.view.admission.isEmpty, let user = exchange.user else { return }
     let subresource = exchange.info.resource?.subresource ?? ""
-    // `DocumentAdmission` has already admitted bindings and evictions, in the form in which the
-    // client sent them.
+    // `UnstoredObjectAdmission` has already admitted bindings and evictions, in the form in which
+    // the client sent them.
     guard subresource != "binding", subresource != "eviction" else {
       context.admission.isExempt = true
       return

@@ -28,7 +28,9 @@ extension APICore {
 
   /// Sends the write as a request to this server, so that it is validated and audited like any
   /// other.
-  private mutating func updateStatus(_ availability: APIServiceAvailability, of object: StoredObject) {
+  private mutating func updateStatus(
+    _ availability: APIServiceAvailability, of object: StoredObject
+  ) {
     guard !isStopping, let request = availability.request(toUpdate: object, at: now.wall) else {
       return
     }

@@ -52,7 +52,9 @@ struct ExtensionAPIs: Sendable {
       guard old != new else { continue }
       documents = ExtensionDiscovery.Cache([:])
       if let old { (apis[old.name], schedules[old.name]) = (nil, nil) }
-      if let new { (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), CheckSchedule(due: now)) }
+      if let new {
+        (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), CheckSchedule(due: now))
+      }
       if new == nil, let stored = change.new { local.append(stored) }
     }
     return local

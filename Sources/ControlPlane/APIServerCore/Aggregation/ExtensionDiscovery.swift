@@ -13,7 +13,8 @@ enum ExtensionDiscovery {
   private static let localPriority: Int64 = 100
 
   /// Returns nil for any other path.
-  static func handleRequest(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
+  static func handleRequest(_ exchange: inout RequestState, _ serving: ServerContext)
+    throws(APIStatus)
     -> HandlerAction?
   {
     let parts = exchange.info.target.parts
@@ -36,7 +37,8 @@ enum ExtensionDiscovery {
     let key = "\(parts) \(response.fields["content-type"] ?? "")"
     let document = serving.extensions.documents.withLock { known in
       if let cached = known[key], cached.source == source { return cached.document }
-      let created = Document(mergedDocument(local, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
+      let created = Document(
+        mergedDocument(local, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
       known[key] = (source, created)
       return created
     }
@@ -64,7 +66,8 @@ enum ExtensionDiscovery {
 
   // MARK: - Merging
 
-  private static func mergedDocument(_ text: Bytes, at parts: [String], _ apis: [ExtensionAPI]) -> JSONValue
+  private static func mergedDocument(_ text: Bytes, at parts: [String], _ apis: [ExtensionAPI])
+    -> JSONValue
   {
     var local = (try? JSONValue(untrusted: text))?.object ?? JSONObject()
     if parts[0] == "openapi" {
@@ -83,7 +86,8 @@ enum ExtensionDiscovery {
       local["groups"] = mergedGroups(groups, apis, name: { $0["name"] }, add: addLegacyVersions)
     } else {
       let groups = local["items"]?.array ?? []
-      local["items"] = mergedGroups(groups, apis, name: { $0["metadata"]?["name"] }, add: addAggregatedVersions)
+      local["items"] = mergedGroups(
+        groups, apis, name: { $0["metadata"]?["name"] }, add: addAggregatedVersions)
     }
     return .object(local)
   }

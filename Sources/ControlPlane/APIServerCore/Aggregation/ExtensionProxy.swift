@@ -36,7 +36,8 @@ enum ExtensionProxy {
 
   /// Returns the headers to forward, without any identity headers from the client. Some servers
   /// read `_` as `-`.
-  private static func forwardedHeaders(of exchange: RequestState) throws(APIStatus) -> HeaderFields {
+  private static func forwardedHeaders(of exchange: RequestState) throws(APIStatus) -> HeaderFields
+  {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     var fields = HeaderFields(
       ProxyRequest.forwardedHeaders(of: exchange.request).filter { field in

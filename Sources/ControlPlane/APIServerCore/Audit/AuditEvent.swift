@@ -6,7 +6,7 @@ import Registry
 
 /// The audit record of one request at one stage (audit.k8s.io/v1 Event).
 ///
-/// It holds the bodies in wire format. Only `line` decodes them, and any thread may call it.
+/// It holds the bodies in wire format. Only `jsonLine` decodes them, and any thread may call it.
 public struct AuditEvent: Sendable {
   let auditID: String
   var request: APIRequest
@@ -77,7 +77,8 @@ public struct AuditEvent: Sendable {
 
   /// The source IPs. The client can forge all but the last.
   private var sources: [String] {
-    let forwarded = request.fields.listElements("x-forwarded-for") + request.fields.listElements("x-real-ip")
+    let forwarded =
+      request.fields.listElements("x-forwarded-for") + request.fields.listElements("x-real-ip")
     let addresses = forwarded.prefix(Self.sourceCountMax).filter { text in
       IPv4Address(text) != nil
         || (text.contains(":") && text.allSatisfy { $0.isHexDigit || $0 == ":" })

@@ -73,7 +73,9 @@ public struct AuditPolicy: Equatable, Sendable {
     }
   }
 
-  private static func matches(_ rule: GroupResources, _ requested: AccessAttributes.ResourceAttributes) -> Bool {
+  private static func matches(
+    _ rule: GroupResources, _ requested: AccessAttributes.ResourceAttributes
+  ) -> Bool {
     guard rule.group == "*" || rule.group == requested.group,
       rule.names.isEmpty || rule.names.contains(exactly: requested.name)
     else { return false }
@@ -98,13 +100,17 @@ public struct AuditPolicy: Equatable, Sendable {
       throw JSONFieldError(reason: "expected exactly one audit.k8s.io/v1 Policy object")
     }
     let policy = JSONField(value)
-    try policy.rejectUnknownMembers(["apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields"])
+    try policy.rejectUnknownMembers([
+      "apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields",
+    ])
     let shared = try policy.auditSettings(.nothing, inheriting: Settings())
     for field in try policy["rules"].list() { rules.append(try Self.parseRule(field, shared)) }
     guard !rules.isEmpty else { throw policy["rules"].expectationError("at least one rule") }
   }
 
-  private static func parseRule(_ field: JSONField, _ shared: Settings) throws(JSONFieldError) -> Rule {
+  private static func parseRule(_ field: JSONField, _ shared: Settings) throws(JSONFieldError)
+    -> Rule
+  {
     try field.rejectUnknownMembers([
       "level", "users", "userGroups", "verbs", "resources", "namespaces", "nonResourceURLs",
       "omitStages", "omitManagedFields",

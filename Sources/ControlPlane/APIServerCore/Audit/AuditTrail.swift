@@ -137,7 +137,9 @@ struct AuditTrail: Sendable {
 
   /// Evaluates the policy for a request that ended before authentication finished. The user is
   /// taken from the client certificate, if any, which is already verified.
-  private mutating func evaluatePolicyWithoutUser(_ record: inout RequestRecord, isUnauthorized: Bool) {
+  private mutating func evaluatePolicyWithoutUser(
+    _ record: inout RequestRecord, isUnauthorized: Bool
+  ) {
     let user = record.event.request.certificate.map { UserInfo($0) } ?? UserInfo(name: "")
     evaluatePolicy(&record, as: user, isUnauthorized: isUnauthorized)
   }

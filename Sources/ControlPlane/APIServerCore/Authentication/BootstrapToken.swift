@@ -25,8 +25,11 @@ struct BootstrapToken: Sendable {
     let key = ObjectKey(.secret, namespace: "kube-system", name: "bootstrap-token-\(id)")
     guard let object = view[key], !object.meta.isBeingDeleted else { return nil }
     let stored = CoreV1.Secret(object)
-    func secretValue(_ name: String) -> Bytes { stored.data[name].flatMap(Base64.decode) ?? Bytes() }
-    guard stored.type == "bootstrap.kubernetes.io/token", matchesSecret(secretValue("token-secret")),
+    func secretValue(_ name: String) -> Bytes {
+      stored.data[name].flatMap(Base64.decode) ?? Bytes()
+    }
+    guard stored.type == "bootstrap.kubernetes.io/token",
+      matchesSecret(secretValue("token-secret")),
       secretValue("token-id").text == id, secretValue("usage-bootstrap-authentication") == "true"
     else { return nil }
     let expiry = secretValue("expiration").text

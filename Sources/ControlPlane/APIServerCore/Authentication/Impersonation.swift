@@ -40,9 +40,12 @@ enum Impersonation {
     } else {
       try requirePermission(.init(plural: "users", name: name), requester, serving)
     }
-    for group in groups { try requirePermission(.init(plural: "groups", name: group), requester, serving) }
+    for group in groups {
+      try requirePermission(.init(plural: "groups", name: group), requester, serving)
+    }
     if !uid.isEmpty {
-      try requirePermission(.init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
+      try requirePermission(
+        .init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
     }
     for entry in extra {
       for value in entry.values {

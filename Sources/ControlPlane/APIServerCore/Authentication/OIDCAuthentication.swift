@@ -24,8 +24,11 @@ enum OIDCAuthentication {
       Base64.decodeURL(String(decoding: parts[index], as: UTF8.self))
         .flatMap { try? JSONValue(untrusted: $0) }
     }
-    guard parts.count == 3, decodeSegment(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
-    guard let header = decodeSegment(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
+    guard parts.count == 3, decodeSegment(1)?["iss"]?.string == issuer.settings.issuer else {
+      return nil
+    }
+    guard let header = decodeSegment(0),
+      issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
     else { return .rejected(reason: "oidc: the token's algorithm is not allowed") }
     let keyID = header["kid"]?.string ?? ""
     let keys = issuer.keys.filter {

@@ -14,7 +14,8 @@ enum RequestAuthentication {
     if let certificate = exchange.request.certificate {
       user = UserInfo(certificate)
     } else if let token = bearerToken(exchange.request.fields) {
-      switch TokenAuthentication.authenticate(token, serving.settings.audiences, exchange, serving) {
+      switch TokenAuthentication.authenticate(token, serving.settings.audiences, exchange, serving)
+      {
       case .user(let found, _): user = found
       case .verdict(let verdict): return verdict
       case .rejected: throw unauthorized

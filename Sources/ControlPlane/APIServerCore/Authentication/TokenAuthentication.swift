@@ -17,7 +17,8 @@ enum TokenAuthentication {
   static func authenticate(
     _ token: String, _ audiences: [String], _ exchange: RequestState, _ serving: ServerContext
   ) -> Outcome {
-    guard serving.tokens[token] == nil, let outcome = authenticateBootstrapOrOIDC(token, exchange, serving)
+    guard serving.tokens[token] == nil,
+      let outcome = authenticateBootstrapOrOIDC(token, exchange, serving)
     else {
       return authenticateServiceAccount(token, audiences, exchange, serving)
     }

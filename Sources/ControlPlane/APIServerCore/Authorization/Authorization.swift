@@ -17,7 +17,8 @@ enum Authorization {
       return nil
     }
     let attributes = attributes(of: exchange.info)
-    try requirePermission(user, may: attributes, serving, selector: exchange.info.target["fieldSelector"])
+    try requirePermission(
+      user, may: attributes, serving, selector: exchange.info.target["fieldSelector"])
     try NodeRestriction(user, serving)?.admitRequest(exchange.info)
     exchange.isAuthorized = true
     return nil
@@ -84,10 +85,12 @@ enum Authorization {
       let qualified =
         resource.group.isEmpty ? resource.plural : "\(resource.plural).\(resource.group)"
       let subject =
-        resource.name.isEmpty ? qualified : "\(qualified) \(GoStringFormatting.quoted(resource.name))"
+        resource.name.isEmpty
+        ? qualified : "\(qualified) \(GoStringFormatting.quoted(resource.name))"
       let scope =
         resource.namespace.isEmpty
-        ? "at the cluster scope" : "in the namespace \(GoStringFormatting.quoted(resource.namespace))"
+        ? "at the cluster scope"
+        : "in the namespace \(GoStringFormatting.quoted(resource.namespace))"
       return APIStatus(
         403, "Forbidden",
         "\(subject) is forbidden: \(denial) resource \(GoStringFormatting.quoted(resource.qualifiedPlural)) "

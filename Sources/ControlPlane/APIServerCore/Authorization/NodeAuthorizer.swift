@@ -76,7 +76,9 @@ struct NodeAuthorizer {
 
   // MARK: - By kind
 
-  private func denialReason(ofGet verb: String, _ requested: AccessAttributes.ResourceAttributes) -> String? {
+  private func denialReason(ofGet verb: String, _ requested: AccessAttributes.ResourceAttributes)
+    -> String?
+  {
     guard verb == "get" else { return "can only get individual resources of this type" }
     guard requested.subresource.isEmpty else { return "cannot get subresource" }
     return denialUnlessRelated(requested)
@@ -84,7 +86,9 @@ struct NodeAuthorizer {
 
   /// Checks Leases and CSINodes, which must have the node's name. A create request has the name
   /// only in its body.
-  private func denialReason(ofOwn verb: String, _ requested: AccessAttributes.ResourceAttributes) -> String? {
+  private func denialReason(ofOwn verb: String, _ requested: AccessAttributes.ResourceAttributes)
+    -> String?
+  {
     let isLease = requested.plural == "leases"
     let (one, what) = isLease ? ("a node lease", "node lease") : ("a CSINode", "CSINode")
     guard ["get", "create", "update", "patch", "delete"].contains(verb) else {
@@ -100,7 +104,8 @@ struct NodeAuthorizer {
     return nil
   }
 
-  private func denialReason(ofNode verb: String, _ requested: AccessAttributes.ResourceAttributes) -> String?
+  private func denialReason(ofNode verb: String, _ requested: AccessAttributes.ResourceAttributes)
+    -> String?
   {
     switch (requested.subresource, verb) {
     case ("", "create"), ("", "update"), ("", "patch"), ("status", "update"), ("status", "patch"):

@@ -39,7 +39,8 @@ struct NodeRestriction {
         requested,
         "node \"\(node)\" can only update pod status for pods with spec.nodeName set to itself")
     case ("pods", "eviction", .create):
-      try requirePodOnNode(requested, "node \(node) can only evict pods with spec.nodeName set to itself")
+      try requirePodOnNode(
+        requested, "node \(node) can only evict pods with spec.nodeName set to itself")
     default: break
     }
   }

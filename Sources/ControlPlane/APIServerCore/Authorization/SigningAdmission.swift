@@ -12,7 +12,8 @@ struct SigningAdmission {
   let serving: ServerContext
 
   /// Throws 403. `object` is the request as it would be written.
-  func admitWrite(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus) {
+  func admitWrite(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus)
+  {
     let request = SigningRequest(object)
     let reason =
       if let old = serving.view[key] {
@@ -26,10 +27,14 @@ struct SigningAdmission {
   private func rejectionReason(ofNew request: SigningRequest) -> String? {
     switch request.signer {
     case .client:
-      guard request.requestedNames()?.organizations.contains("system:masters") == true else { return nil }
+      guard request.requestedNames()?.organizations.contains("system:masters") == true else {
+        return nil
+      }
       return "use of \(request.signerName) signer with system:masters group is not allowed"
     case .nodeClient, .nodeServing:
-      guard user.node != nil, request.requestedNames()?.commonName.hasSameBytes(of: user.name) != true else {
+      guard user.node != nil,
+        request.requestedNames()?.commonName.hasSameBytes(of: user.name) != true
+      else {
         return nil
       }
       return "can only create a node CSR with CN=\(user.name)"
@@ -52,6 +57,7 @@ struct SigningAdmission {
         != nil
     }
     guard !isPermitted else { return nil }
-    return "user not permitted to \(verb) requests with signerName \(GoStringFormatting.quoted(old.signerName))"
+    return
+      "user not permitted to \(verb) requests with signerName \(GoStringFormatting.quoted(old.signerName))"
   }
 }

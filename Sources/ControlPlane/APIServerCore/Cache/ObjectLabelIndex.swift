@@ -54,7 +54,9 @@ struct ObjectLabelIndex: Sendable {
     var fewest: ArraySlice<StoredObject>?
     for (label, values) in scope.selector.labels.requiredValues {
       guard let column = labelIndex(scope.kind, label), column.filledUpTo == nil else { continue }
-      let groups = values.map { (column.objects[$0] ?? [])[...].objectsWithKey(prefix: scope.prefix) }
+      let groups = values.map {
+        (column.objects[$0] ?? [])[...].objectsWithKey(prefix: scope.prefix)
+      }
       let count = groups.reduce(0) { $0 + $1.count }
       guard count < fewest?.count ?? .max else { continue }
       if groups.count == 1 {
@@ -69,7 +71,9 @@ struct ObjectLabelIndex: Sendable {
   /// Starts indexing one more label of a scope whose list had to scan many objects.
   mutating func requestIndex(_ scope: ObjectScope, now: Instant) {
     let labels = scope.selector.labels.requiredValues.map(\.key)
-    guard !isDue, let label = labels.first(where: { labelIndex(scope.kind, $0) == nil }) else { return }
+    guard !isDue, let label = labels.first(where: { labelIndex(scope.kind, $0) == nil }) else {
+      return
+    }
     if columns.count == Self.columnCountMax {
       guard now - columns[0].createdAt >= Self.ageMin else { return }
       columns.removeFirst()

@@ -8,7 +8,9 @@ import Schemas
 extension UnreadableKeys {
   /// Handles an authorized request that depends on an unreadable key: deletes the key for a delete
   /// request, and throws 500 otherwise. Returns nil for all other requests.
-  func handleRequest(_ exchange: RequestState, _ serving: ServerContext) throws(APIStatus) -> HandlerAction? {
+  func handleRequest(_ exchange: RequestState, _ serving: ServerContext) throws(APIStatus)
+    -> HandlerAction?
+  {
     guard count > 0, let requested = exchange.info.resource else { return nil }
     let definition = ObjectKey(
       .customResourceDefinition, name: "\(requested.plural).\(requested.group)")
@@ -56,7 +58,9 @@ extension UnreadableKeys {
   }
 
   /// Whether `other` could restrict a write of `key`. If it is unreadable, the write must fail.
-  private static func isReadByAdmission(of key: ObjectKey, _ verb: RequestInfo.Verb, reads other: ObjectKey)
+  private static func isReadByAdmission(
+    of key: ObjectKey, _ verb: RequestInfo.Verb, reads other: ObjectKey
+  )
     -> Bool
   {
     if AdmissionRules.isConfiguration(other.kind) {

@@ -98,16 +98,21 @@ struct WatchCache: Sendable {
     return translateInformerAction(next, after: page.kvs)
   }
 
-  mutating func handle(_ delivery: StoreWatchDelivery, now: Instant, random: inout PRNG) -> Action? {
+  mutating func handle(_ delivery: StoreWatchDelivery, now: Instant, random: inout PRNG) -> Action?
+  {
     translateInformerAction(informer.handle(delivery, now: now, random: &random))
   }
 
   /// Returns the actions whose timers have expired.
   mutating func dueActions(_ now: Instant) -> [Action] {
-    [informer.dueAction(now: now), past?.dueAction(now)].compactMap { $0.flatMap { translateInformerAction($0) } }
+    [informer.dueAction(now: now), past?.dueAction(now)].compactMap {
+      $0.flatMap { translateInformerAction($0) }
+    }
   }
 
-  private mutating func translateInformerAction(_ next: Informer.Action, after page: [KeyValue] = []) -> Action? {
+  private mutating func translateInformerAction(
+    _ next: Informer.Action, after page: [KeyValue] = []
+  ) -> Action? {
     switch next {
     case .list(let request) where request.revision == 0:
       initialList = initialList.map { InitialList(after: $0) }

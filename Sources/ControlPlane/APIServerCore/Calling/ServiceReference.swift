@@ -39,7 +39,8 @@ struct ServiceReference: Equatable, Sendable {
     var found = endpointsFromEndpointsObject(at: portName, in: view)
     if found.isEmpty { found = endpointsFromSlices(at: portName, in: view) }
     guard !found.isEmpty else {
-      throw WebhookCallError(text: "no endpoints available for service \(GoStringFormatting.quoted(name))")
+      throw WebhookCallError(
+        text: "no endpoints available for service \(GoStringFormatting.quoted(name))")
     }
     return found[random.randomBelow(found.count)]
   }
@@ -49,7 +50,8 @@ struct ServiceReference: Equatable, Sendable {
   ) -> [(address: String, port: Int)] {
     let listed = view[ObjectKey(.endpoints, namespace: namespace, name: name)]
     return (listed.map(CoreV1.Endpoints.init)?.subsets ?? []).flatMap { subset in
-      Self.addressPortPairs(subset.addresses.map(\.ip), subset.ports.first { $0.name == portName }?.port)
+      Self.addressPortPairs(
+        subset.addresses.map(\.ip), subset.ports.first { $0.name == portName }?.port)
     }
   }
 
@@ -66,8 +68,9 @@ struct ServiceReference: Equatable, Sendable {
     }
   }
 
-  private static func addressPortPairs(_ addresses: [String], _ port: Int64?) -> [(address: String, port: Int)]
-  {
+  private static func addressPortPairs(_ addresses: [String], _ port: Int64?) -> [(
+    address: String, port: Int
+  )] {
     guard let port else { return [] }
     return addresses.map { ($0, Int(port)) }
   }

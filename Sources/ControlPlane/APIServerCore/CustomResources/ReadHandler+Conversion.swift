@@ -27,14 +27,16 @@ extension ReadHandler {
   }
 
   /// Continues a read with the webhook's response. Returns nil if the read is not waiting for one.
-  static func resumeConversion(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
+  static func resumeConversion(_ exchange: inout RequestState, _ serving: ServerContext)
+    throws(APIStatus)
     -> HandlerAction?
   {
     guard var read = exchange.custom?.reading.take(), let (indexes, conversion) = read.inFlight,
       let shellResponse = exchange.shellResponse(to: conversion.shellRequest)
     else { return nil }
     do throws(APIStatus) {
-      let converted = try conversion.convertedStates(indexes.map { read.states[$0] }, in: shellResponse)
+      let converted = try conversion.convertedStates(
+        indexes.map { read.states[$0] }, in: shellResponse)
       for (position, state) in zip(indexes, converted) { read.states[position] = state }
     } catch {
       // Respond instead of throwing, because a thrown error would cause a retry with a fresher

@@ -20,13 +20,15 @@ extension WriteHandler {
       do throws(APIStatus) {
         let converted = try conversion.convertedObjects(in: shellResponse)[0]
         commit.transaction.replaceStoredValue(
-          JSONValue.object(custom.normalizedFromStorage(converted)).sorted.object ?? converted, at: key)
+          JSONValue.object(custom.normalizedFromStorage(converted)).sorted.object ?? converted,
+          at: key)
       } catch {
         return .respond(error.response)
       }
       do throws(Rejection) {
         let changesSpec = exchange.info.resource?.subresource.isEmpty == true
-        try TransactionValidator.validateWrites(commit.transaction, in: serving.view, changesSpec: changesSpec)
+        try TransactionValidator.validateWrites(
+          commit.transaction, in: serving.view, changesSpec: changesSpec)
       } catch {
         return .respond(APIStatus(error).response)
       }
@@ -75,7 +77,8 @@ extension WriteRequest {
       if convertedCurrent != nil { return nil }
     }
     let conversion = try ConversionWebhookCall(
-      [custom.normalizedFromStorage(stored.json)], to: custom.apiVersion, by: custom.definition, in: serving.view,
+      [custom.normalizedFromStorage(stored.json)], to: custom.apiVersion, by: custom.definition,
+      in: serving.view,
       random: &context.random)
     exchange.updateCustomProgress { $0.current = (stored.modRevision, conversion, nil) }
     return .callShell(conversion.shellRequest)

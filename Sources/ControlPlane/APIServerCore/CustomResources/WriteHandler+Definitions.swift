@@ -33,7 +33,9 @@ extension WriteHandler {
       let name = commit.transaction.writtenObjects.first?.key.name
     else { return verdict }
     let warnings = exchange.warnings
-    exchange.updateCustomProgress { ($0.definition, $0.warnings) = ((name, makeResponse), warnings) }
+    exchange.updateCustomProgress {
+      ($0.definition, $0.warnings) = ((name, makeResponse), warnings)
+    }
     commit.then = .rerunHandler
     return .commit(commit)
   }

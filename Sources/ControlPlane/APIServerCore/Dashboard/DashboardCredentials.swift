@@ -14,7 +14,7 @@ public struct DashboardCredentials: Equatable, Sendable {
   /// The time at which the link or session expires.
   public private(set) var expiry = WallTime(milliseconds: 0)
 
-  /// Copies the request's credentials. They are expired until `expiring` gives them a lifetime.
+  /// Copies the request's credentials. They are expired until `withLifetime` gives them a lifetime.
   public init(of request: APIRequest) {
     certificate = request.certificate
     fields = request.fields.filter(Self.isCredential)

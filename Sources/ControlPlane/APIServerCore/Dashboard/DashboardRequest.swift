@@ -4,7 +4,7 @@ public import Registry
 /// A request for a path below `/page`, which the core hands to the shell after authentication.
 ///
 /// It is not authorized yet, because a browser needs the dashboard's files before it can sign in.
-/// The handler must call `check` or `allows` before it returns any cluster data.
+/// The handler must call `requirePermission` or `allows` before it returns any cluster data.
 public struct DashboardRequest: Sendable {
   public let request: APIRequest
   public let target: APIRequestTarget

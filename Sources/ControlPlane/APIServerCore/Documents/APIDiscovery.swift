@@ -16,7 +16,9 @@ enum APIDiscovery {
     let found: Document?
     switch (isCore, parts.count) {
     case (_, 1):
-      if let version = AggregatedDiscoveryVersion.acceptedVersions(exchange.request.fields).first ?? nil {
+      if let version = AggregatedDiscoveryVersion.acceptedVersions(exchange.request.fields).first
+        ?? nil
+      {
         let list = isCore ? version.core : catalog.aggregated[version]?.value
         return list.map { documentResponse($0, version.contentType, exchange) }
       }
@@ -96,7 +98,9 @@ final class DiscoveryCatalog: Sendable {
   /// The resource lists by `<group>/<version>`, or `/v1` for the core group.
   fileprivate let resources: [String: LazilyComputed<Document>]
 
-  static func cached(_ types: APITypes) -> DiscoveryCatalog { types.cachedDerivedValue(DiscoveryCatalog.init) }
+  static func cached(_ types: APITypes) -> DiscoveryCatalog {
+    types.cachedDerivedValue(DiscoveryCatalog.init)
+  }
 
   private init(_ types: APITypes) {
     let custom = types.table.resources.filter(\.kind.isCustom)
@@ -107,14 +111,20 @@ final class DiscoveryCatalog: Sendable {
     let named = groups.filter { !$0.name.isEmpty }
     list = LazilyComputed { LegacyDiscovery.groupListDocument(named) }
     aggregated = Dictionary(
-      uniqueKeysWithValues: AggregatedDiscoveryVersion.allCases.map { kind in (kind, LazilyComputed { kind.groupListDocument(named) })
+      uniqueKeysWithValues: AggregatedDiscoveryVersion.allCases.map { kind in
+        (kind, LazilyComputed { kind.groupListDocument(named) })
       }
     )
     group = Dictionary(
-      uniqueKeysWithValues: named.map { group in (group.name, LazilyComputed { LegacyDiscovery.groupDocument(group) }) })
+      uniqueKeysWithValues: named.map { group in
+        (group.name, LazilyComputed { LegacyDiscovery.groupDocument(group) })
+      })
     resources = Dictionary(
       groups.flatMap(\.versions).map { version in
-        ("\(version.group)/\(version.version)", LazilyComputed { LegacyDiscovery.resourceListDocument(version) })
+        (
+          "\(version.group)/\(version.version)",
+          LazilyComputed { LegacyDiscovery.resourceListDocument(version) }
+        )
       }
     ) { first, _ in first }
   }

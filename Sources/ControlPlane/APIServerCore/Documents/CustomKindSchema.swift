@@ -73,18 +73,24 @@ struct CustomKindSchema {
   ]
 
   private func publishedSchema(_ schema: JSONObject, isRoot: Bool = false) -> JSONObject {
-    func publishedChildSchema(_ value: JSONValue) -> JSONValue { .object(publishedSchema(value.object ?? JSONObject())) }
+    func publishedChildSchema(_ value: JSONValue) -> JSONValue {
+      .object(publishedSchema(value.object ?? JSONObject()))
+    }
     var object = JSONObject()
     for member in schema.members where !Self.unsupported.contains(member.name) {
       if schemas.version == .v2, Self.onlyInVersion3.contains(member.name) { continue }
       switch (member.name, member.value) {
       case ("type", let type) where !Self.types.contains(type): break
-      case ("items", let value), ("not", let value): object[member.name] = publishedChildSchema(value)
-      case ("additionalProperties", .object): object[member.name] = publishedChildSchema(member.value)
+      case ("items", let value), ("not", let value):
+        object[member.name] = publishedChildSchema(value)
+      case ("additionalProperties", .object):
+        object[member.name] = publishedChildSchema(member.value)
       case ("allOf", .array(let all)), ("anyOf", .array(let all)), ("oneOf", .array(let all)):
         object[member.name] = .array(all.map(publishedChildSchema))
       case ("properties", .object(let all)):
-        let members = all.members.map { JSONObject.Member(name: $0.name, value: publishedChildSchema($0.value)) }
+        let members = all.members.map {
+          JSONObject.Member(name: $0.name, value: publishedChildSchema($0.value))
+        }
         object[member.name] = .object(JSONObject(distinct: members))
       default: object[member.name] = member.value
       }

@@ -9,7 +9,7 @@ struct GnosticEncoding {
 
   // MARK: - Document
 
-  /// Returns the start of a document. Any number of `bytes(paths:definitions:)` may follow it,
+  /// Returns the start of a document. Any number of `encode(paths:definitions:)` may follow it,
   /// because protobuf merges the messages of a field that comes more than once.
   static func documentHeader(_ title: String, _ version: String) -> Bytes {
     var encoding = GnosticEncoding()
@@ -24,7 +24,9 @@ struct GnosticEncoding {
   static func encode(paths: JSONObject, definitions: JSONObject) -> Bytes {
     var encoding = GnosticEncoding()
     encoding.writeNested(8) { encoding in
-      for path in paths.members { encoding.writeNamed(path.name, 2) { $0.writePathItem(path.value) } }
+      for path in paths.members {
+        encoding.writeNamed(path.name, 2) { $0.writePathItem(path.value) }
+      }
     }
     encoding.writeNested(9) { encoding in
       for definition in definitions.members {
@@ -59,7 +61,9 @@ struct GnosticEncoding {
     writeNested(9) { encoding in
       for response in operation["responses"]?.object?.members ?? [] {
         // Field 1 of ResponseValue is a Response.
-        encoding.writeNamed(response.name, 1) { $0.writeNested(1) { $0.writeResponse(response.value) } }
+        encoding.writeNamed(response.name, 1) {
+          $0.writeNested(1) { $0.writeResponse(response.value) }
+        }
       }
     }
     writeExtensions(of: operation, 13)
@@ -68,7 +72,9 @@ struct GnosticEncoding {
   private mutating func writeResponse(_ response: JSONValue) {
     writeString(response["description"], 1)
     // Field 1 of SchemaItem is a Schema.
-    if let schema = response["schema"] { writeNested(2) { $0.writeNested(1) { $0.writeSchema(schema) } } }
+    if let schema = response["schema"] {
+      writeNested(2) { $0.writeNested(1) { $0.writeSchema(schema) } }
+    }
   }
 
   // MARK: - Parameters
@@ -79,8 +85,10 @@ struct GnosticEncoding {
     writeNested(1) { encoding in
       switch parameter["in"]?.string {
       case "body"?: encoding.writeNested(1) { $0.writeBodyParameter(parameter) }
-      case "path"?: encoding.writeNested(2) { $0.writeNested(4) { $0.writeParameter(parameter, type: 5) } }
-      default: encoding.writeNested(2) { $0.writeNested(3) { $0.writeParameter(parameter, type: 6) } }
+      case "path"?:
+        encoding.writeNested(2) { $0.writeNested(4) { $0.writeParameter(parameter, type: 5) } }
+      default:
+        encoding.writeNested(2) { $0.writeNested(3) { $0.writeParameter(parameter, type: 6) } }
       }
     }
   }
@@ -116,12 +124,16 @@ struct GnosticEncoding {
     for value in schema["enum"]?.array ?? [] { writeAny(value, 20) }
     if let inner = schema["additionalProperties"] {
       writeNested(21) { encoding in
-        guard let flag = inner.bool else { return encoding.writeNested(1) { $0.writeSchema(inner) } }
+        guard let flag = inner.bool else {
+          return encoding.writeNested(1) { $0.writeSchema(inner) }
+        }
         encoding.buffer.write(varint: flag ? 1 : 0, field: 2)
       }
     }
     if schema["type"] != nil { writeNested(22) { $0.writeString(schema["type"], 1) } }
-    if let items = schema["items"] { writeNested(23) { $0.writeNested(1) { $0.writeSchema(items) } } }
+    if let items = schema["items"] {
+      writeNested(23) { $0.writeNested(1) { $0.writeSchema(items) } }
+    }
     if let properties = schema["properties"]?.object {
       writeNested(25) { encoding in
         for property in properties.members {

@@ -44,7 +44,8 @@ struct OpenAPIPart: Sendable {
     let middle: Bytes = form == .v2 ? #"},"definitions":{"# : #"},"components":{"schemas":{"#
     let end: Bytes = form == .v2 ? "}}" : "}}}"
     return Bytes(
-      joining: [Bytes(head)] + commaSeparated(parts.map(\.paths)) + [middle] + commaSeparated(parts.map(\.schemas))
+      joining: [Bytes(head)] + commaSeparated(parts.map(\.paths)) + [middle]
+        + commaSeparated(parts.map(\.schemas))
         + [end])
   }
 

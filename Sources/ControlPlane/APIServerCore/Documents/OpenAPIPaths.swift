@@ -31,7 +31,9 @@ struct OpenAPIPaths: Sendable {
       let own = [("get", "get"), ("put", "update"), ("patch", "patch"), ("delete", "delete")]
         .filter { resource.verbs.contains($0.1) }
       let named = namespaceParameters + [Self.pathParameter("name")]
-      if !own.isEmpty { paths["\(base)/{name}"] = .object(pathItem(own, resource, parameters: named)) }
+      if !own.isEmpty {
+        paths["\(base)/{name}"] = .object(pathItem(own, resource, parameters: named))
+      }
       for subresource in resource.subresources {
         let verbs = [("get", "get"), ("post", "create"), ("put", "update"), ("patch", "patch")]
           .filter { subresource.verbs.contains($0.1) }
@@ -71,7 +73,8 @@ struct OpenAPIPaths: Sendable {
   ) -> JSONObject {
     var object = JSONObject()
     for (method, verb) in methods {
-      object[method] = operationObject(verb, resource, subresource, isAllNamespaces: parameters.isEmpty)
+      object[method] = operationObject(
+        verb, resource, subresource, isAllNamespaces: parameters.isEmpty)
     }
     if !parameters.isEmpty {
       object["parameters"] = .array(parameters.map { convertedParameter($0) })
@@ -96,7 +99,8 @@ struct OpenAPIPaths: Sendable {
       group, version, name)
     if let parameters = subresource.flatMap(Self.connectionParameters) {
       object["x-kubernetes-action"] = "connect"
-      object["parameters"] = .array(parameters.map { convertedParameter(Self.queryParameter($0, $1)) })
+      object["parameters"] = .array(
+        parameters.map { convertedParameter(Self.queryParameter($0, $1)) })
       object["responses"] = ["200": ["description": "OK"], "401": ["description": "Unauthorized"]]
       return .object(object)
     }
@@ -113,9 +117,11 @@ struct OpenAPIPaths: Sendable {
       }
     switch verb {
     case "create", "update": addRequestBody(type, objectTypes, to: &object)
-    case "patch": addRequestBody(OpenAPISchemas.definitionName("meta.v1.Patch"), patchTypes, to: &object)
+    case "patch":
+      addRequestBody(OpenAPISchemas.definitionName("meta.v1.Patch"), patchTypes, to: &object)
     case "delete", "deletecollection":
-      addRequestBody(OpenAPISchemas.definitionName("meta.v1.DeleteOptions"), objectTypes, to: &object)
+      addRequestBody(
+        OpenAPISchemas.definitionName("meta.v1.DeleteOptions"), objectTypes, to: &object)
     default: break
     }
     var responses = JSONObject()
@@ -260,7 +266,10 @@ struct OpenAPIPaths: Sendable {
     ]
     let own =
       switch verb {
-      case "list": selection + [queryParameter("watch", "boolean"), queryParameter("allowWatchBookmarks", "boolean")]
+      case "list":
+        selection + [
+          queryParameter("watch", "boolean"), queryParameter("allowWatchBookmarks", "boolean"),
+        ]
       case "create", "update": writing
       case "patch": writing + [queryParameter("force", "boolean")]
       case "delete": deletion

@@ -143,7 +143,8 @@ struct FlowControl: Sendable {
 
   // MARK: - Requests
 
-  /// Classifies a request. A queued request is later returned by `nextSeated` or `nextOverdue`.
+  /// Classifies a request. A queued request is later returned by `seatNextRequest` or
+  /// `removeNextTimedOut`.
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
   ) -> AdmissionResult {
@@ -226,7 +227,8 @@ struct FlowControl: Sendable {
     let settings = levels[ticket.schema.level]?.settings
     return FairWorkScheduler.ChargeTarget(
       level: ticket.schema.level,
-      weight: settings?.isExempt == true ? FairWorkScheduler.exemptWeight : max(1, settings?.shares ?? 1),
+      weight: settings?.isExempt == true
+        ? FairWorkScheduler.exemptWeight : max(1, settings?.shares ?? 1),
       flow: ticket.flow)
   }
 

@@ -60,7 +60,9 @@ struct FlowMetrics: Sendable {
   /// Returns the metrics in the Prometheus text format, with the nominal seats of each level.
   func render(seats: [(level: String, count: Int)]) -> String {
     let rows = rows.map { (labels: $0.text, row: $1) }.sorted { $0.labels < $1.labels }
-    func sampleLines(_ value: (SchemaMetrics) -> Int) -> [String] { rows.map { "{\($0)} \(value($1))" } }
+    func sampleLines(_ value: (SchemaMetrics) -> Int) -> [String] {
+      rows.map { "{\($0)} \(value($1))" }
+    }
     let rejections = rows.flatMap { labels, row in
       RejectionReason.allCases.compactMap { reason in
         row.rejected[reason].map { "{\(labels),reason=\"\(reason.rawValue)\"} \($0)" }
@@ -68,11 +70,15 @@ struct FlowMetrics: Sendable {
     }
     let limits = seats.map { "{priority_level=\(GoStringFormatting.quoted($0))} \($1)" }
     let families: [(name: String, type: String, help: String, lines: [String])] = [
-      ("current_executing_requests", "gauge", "Number of executing requests.", sampleLines(\.seated)),
+      (
+        "current_executing_requests", "gauge", "Number of executing requests.",
+        sampleLines(\.seated)
+      ),
       ("current_executing_seats", "gauge", "Number of seats in use.", sampleLines(\.seated)),
       ("current_inqueue_requests", "gauge", "Number of queued requests.", sampleLines(\.waiting)),
       (
-        "dispatched_requests_total", "counter", "Number of dispatched requests.", sampleLines(\.dispatched)
+        "dispatched_requests_total", "counter", "Number of dispatched requests.",
+        sampleLines(\.dispatched)
       ),
       ("nominal_limit_seats", "gauge", "Nominal number of seats of each priority level.", limits),
       ("rejected_requests_total", "counter", "Number of rejected requests.", rejections),

@@ -41,7 +41,8 @@ struct PriorityLevel: Sendable {
       isExempt = spec.type == "Exempt"
       // An exempt level has a subset of the fields of a limited one.
       let bounds = (isExempt ? spec.exempt.map { .init($0.json) } : spec.limited) ?? .empty
-      shares = clampedInteger(bounds.nominalConcurrencyShares, atMost: 1_000_000) ?? (isExempt ? 0 : 30)
+      shares =
+        clampedInteger(bounds.nominalConcurrencyShares, atMost: 1_000_000) ?? (isExempt ? 0 : 30)
       lendablePercent = clampedInteger(bounds.lendablePercent, atMost: 100) ?? 0
       borrowingPercentMax = clampedInteger(bounds.borrowingLimitPercent, atMost: 1_000_000)
       guard bounds.limitResponse.type == "Queue" else { return }

@@ -87,7 +87,8 @@ enum DeletedPodSearch {
     return PodLocator.agentAddress(of: node) != nil && !runtime.hasPrefix("hollow")
   }
 
-  private static func agentRequest(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest? {
+  private static func agentRequest(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest?
+  {
     guard node.node?.isReady == true, let (address, port) = PodLocator.agentAddress(of: node) else {
       return nil
     }

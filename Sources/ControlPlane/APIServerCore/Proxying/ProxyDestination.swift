@@ -9,7 +9,7 @@ public struct ProxyDestination: Equatable, Sendable {
   public let address: String
   public let port: Int
   public let usesTLS: Bool
-  /// The bearer token of a `HostService`. A pod never receives one.
+  /// The bearer token of a `HostBackedService`. A pod never receives one.
   private(set) var token: String?
 
   /// The origins that the pod may use for itself in links. A default port may be omitted.

@@ -71,7 +71,8 @@ enum ComponentStatuses {
     return [
       Component(name: "scheduler", failure: failureMessage(elections.contains("scheduler"))),
       Component(
-        name: "controller-manager", failure: failureMessage(elections.contains { $0 != "scheduler" })),
+        name: "controller-manager",
+        failure: failureMessage(elections.contains { $0 != "scheduler" })),
       Component(name: "etcd-0", failure: nil),
     ]
   }

@@ -79,7 +79,9 @@ struct ListOptions: Equatable, Sendable {
             "resourceVersionMatch",
             "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided")
         }
-        if match != ResourceVersionMatch.notOlderThan.rawValue { addUnsupportedError("\"NotOlderThan\"") }
+        if match != ResourceVersionMatch.notOlderThan.rawValue {
+          addUnsupportedError("\"NotOlderThan\"")
+        }
         if isContinued { addForbiddenError("resourceVersionMatch", continued) }
       }
     } else {
@@ -91,7 +93,9 @@ struct ListOptions: Equatable, Sendable {
             "resourceVersionMatch is forbidden unless resourceVersion is provided")
         }
         if isContinued { addForbiddenError("resourceVersionMatch", continued) }
-        if ResourceVersionMatch(rawValue: match) == nil { addUnsupportedError("\"\", \"Exact\", \"NotOlderThan\"") }
+        if ResourceVersionMatch(rawValue: match) == nil {
+          addUnsupportedError("\"\", \"Exact\", \"NotOlderThan\"")
+        }
         if match == ResourceVersionMatch.exact.rawValue, revision == "0" {
           addForbiddenError(
             "resourceVersionMatch",

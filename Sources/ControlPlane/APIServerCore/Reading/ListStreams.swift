@@ -2,7 +2,8 @@ import Base
 import HTTP
 import Objects
 
-/// The list responses that are being streamed. `TimeSharing` decides which gets the next slice.
+/// The list responses that are being streamed. `FairWorkScheduler` decides which gets the next
+/// slice.
 ///
 /// A protobuf list is buffered completely before its first byte is sent, because its length comes
 /// first. Only a few lists of each priority level buffer at a time. Hundreds at once would exhaust
@@ -39,7 +40,7 @@ struct ListStreams: Sendable {
     var effects: [APICore.Effect] = []
     /// Whether the list queues for its next slice immediately.
     var hasMore: Bool
-    /// A full slice costs `TimeSharing.sliceCost`.
+    /// A full slice costs `FairWorkScheduler.sliceCost`.
     let cost: Int
   }
 
@@ -47,7 +48,8 @@ struct ListStreams: Sendable {
   func kind(of id: RequestID) -> Kind? { entries[id]?.stream.kind }
   func contains(_ id: RequestID) -> Bool { entries.keys.contains(id) }
 
-  mutating func open(_ id: RequestID, _ stream: ListStream, _ claim: FairWorkScheduler.ChargeTarget) {
+  mutating func open(_ id: RequestID, _ stream: ListStream, _ claim: FairWorkScheduler.ChargeTarget)
+  {
     entries[id] = Entry(stream: stream, claim: claim)
   }
 
@@ -99,7 +101,9 @@ struct ListStreams: Sendable {
   }
 
   /// Returns false if the list has to wait.
-  private mutating func startBuffering(_ id: RequestID, _ claim: FairWorkScheduler.ChargeTarget) -> Bool {
+  private mutating func startBuffering(_ id: RequestID, _ claim: FairWorkScheduler.ChargeTarget)
+    -> Bool
+  {
     guard bufferingQueues[claim.level]?.active.count == Self.bufferingCountMax else {
       bufferingQueues[claim.level, default: BufferingQueue()].active.append((id, claim.flow))
       return true

@@ -55,7 +55,8 @@ extension ReadHandler {
   }
 
   private static func continueList(
-    _ list: ListPlan, _ options: ListOptions, _ exchange: inout RequestState, _ serving: ServerContext
+    _ list: ListPlan, _ options: ListOptions, _ exchange: inout RequestState,
+    _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     if case .at = options.revision {
       throw .badRequest("specifying resource version is not allowed when using continue")
@@ -111,7 +112,8 @@ struct ListPlan: Sendable {
     guard selection.isDone else { return .select(selection) }
     var metadata = ListMetadata(revision: selection.revision)
     if selection.hasMore {
-      metadata.continueToken = continueToken(selection.revision, last: selection.found.last?.objectKey)
+      metadata.continueToken = continueToken(
+        selection.revision, last: selection.found.last?.objectKey)
     }
     return streamItems(.objects(selection.found[...]), metadata, serving)
   }

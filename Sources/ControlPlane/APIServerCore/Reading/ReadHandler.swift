@@ -102,8 +102,10 @@ enum ReadHandler {
     guard aspect == .scale || custom.definition.webhook != nil else {
       return .respond(representation.response(.ok, state, as: version, now: now))
     }
-    return try respondAfterConversion([state], to: custom, &exchange, serving) { states throws(APIStatus) in
-      let state = aspect == .scale ? try Scale.scaleState(of: states[0], custom, version) : states[0]
+    return try respondAfterConversion([state], to: custom, &exchange, serving) {
+      states throws(APIStatus) in
+      let state =
+        aspect == .scale ? try Scale.scaleState(of: states[0], custom, version) : states[0]
       return .respond(
         representation.response(.ok, state, as: aspect == .scale ? Scale.kind : version, now: now))
     }

@@ -42,7 +42,7 @@ public final class RequestInfo: Sendable {
     /// Empty for a collection.
     public let name: String
     /// The resource with that name, or nil for metrics and for resources that are not served. A
-    /// custom resource is set by `Exchange.resolve(in:)`.
+    /// custom resource is set by `RequestState.resolveCustomResource(in:)`.
     public let resource: Resource?
     /// Whether the path has the form `/api/v1/watch/pods`. It is deprecated, but some clients
     /// support no other way to watch.

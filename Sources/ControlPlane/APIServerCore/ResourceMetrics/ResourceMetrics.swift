@@ -57,7 +57,9 @@ enum ResourceMetrics {
 
   /// Returns a usage request for the agent of each subject's node. Skips nodes that are not ready
   /// or whose agent has no port.
-  private static func agentRequests(of subjects: [StoredObject], in view: ClusterView) -> [AgentRequest] {
+  private static func agentRequests(of subjects: [StoredObject], in view: ClusterView)
+    -> [AgentRequest]
+  {
     Set(subjects.map(nodeName)).sorted().compactMap { name in
       guard let node = view[ObjectKey(.node, name: name)], node.node?.isReady == true,
         let (address, port) = PodLocator.agentAddress(of: node)

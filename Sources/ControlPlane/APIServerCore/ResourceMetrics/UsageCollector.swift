@@ -64,7 +64,9 @@ public struct UsageCollector: Core, Sendable {
 
   public init() {}
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.instant
     for event in events {
       switch event {
@@ -77,7 +79,9 @@ public struct UsageCollector: Core, Sendable {
       fetches[agent.node] = now
       effects.append(.fetch(agent))
     }
-    func isDone(_ waiter: PendingUsageRequest) -> Bool { waiter.awaited.isEmpty || waiter.deadline <= now }
+    func isDone(_ waiter: PendingUsageRequest) -> Bool {
+      waiter.awaited.isEmpty || waiter.deadline <= now
+    }
     effects += waiters.filter(isDone).map { .respond($0.id, $0.usage) }
     waiters.removeAll(where: isDone)
     removeExpired(now: now, into: &effects)

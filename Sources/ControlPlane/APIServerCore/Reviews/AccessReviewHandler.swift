@@ -101,7 +101,8 @@ enum AccessReviewHandler {
     }
     return [
       FieldError(
-        path: "spec.resourceAttributes.namespace", type: .invalid, value: GoStringFormatting.quoted(specified),
+        path: "spec.resourceAttributes.namespace", type: .invalid,
+        value: GoStringFormatting.quoted(specified),
         detail: "must match metadata.namespace")
     ]
   }
@@ -120,7 +121,8 @@ enum AccessReviewHandler {
 /// SelfSubjectRulesReview).
 enum RulesReview {
   static func handleReview(
-    _ object: inout JSONObject, of user: UserInfo, _ exchange: RequestState, _ serving: ServerContext
+    _ object: inout JSONObject, of user: UserInfo, _ exchange: RequestState,
+    _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let namespace = object["spec"]?["namespace"]?.string ?? ""
     guard !namespace.isEmpty else { throw .badRequest("no namespace on request") }

@@ -21,7 +21,8 @@ enum PodLogHandler {
       guard exchange.isFresh else { return .refresh }
       return .respond(APIResponse(.noContent))
     }
-    let missing = MissingLogExplanation(pod: pod, container: container, previous: options.isPrevious)
+    let missing = MissingLogExplanation(
+      pod: pod, container: container, previous: options.isPrevious)
     if let reason = missing.reason {
       // A stale view must not report a container as waiting after the client has seen it start.
       guard exchange.isFresh else { return .refresh }

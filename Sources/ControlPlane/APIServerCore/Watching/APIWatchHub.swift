@@ -66,7 +66,7 @@ struct APIWatchHub: Sendable {
   private var pending: [Int] = []
   /// The watches that have many initial objects left, and wait for time slices like lists.
   private var listing: Set<RequestID> = []
-  /// The watches in `listing` that are not yet queued in `TimeSharing`. `APICore` removes and
+  /// The watches in `listing` that are not yet queued in `FairWorkScheduler`. `APICore` removes and
   /// queues them.
   var newlyListing = Deque<RequestID>()
   /// The number of the next change to send to live watches.
@@ -237,13 +237,15 @@ struct APIWatchHub: Sendable {
     func matchesSelector(_ version: PastChange.Version?) -> Bool {
       guard let version, !isEverything else { return version != nil }
       return selector.matches(change.key, version.attributes)
-        && (!selector.fields.hasCustomFields || selector.fields.matchesCustomFields(objectState(version)))
+        && (!selector.fields.hasCustomFields
+          || selector.fields.matchesCustomFields(objectState(version)))
     }
     let (was, isNow) = (matchesSelector(change.old), matchesSelector(change.new))
     guard let version = isNow ? change.new : was ? change.old : nil else { return }
     let type: WatchEventType = was && isNow ? .modified : isNow ? .added : .deleted
     let frame = frames.frame(
-      type, number, objectState(version), style: watcher.style, columns: needsColumns(slot), now: now.wall
+      type, number, objectState(version), style: watcher.style, columns: needsColumns(slot),
+      now: now.wall
     )
     effects.append(.body(watcher.id, frame, isLast: false))
   }
@@ -317,7 +319,8 @@ struct APIWatchHub: Sendable {
   private mutating func sendSlice(
     _ slot: Int, _ cache: WatchCache, _ now: ClockReading, _ effects: inout [APICore.Effect]
   ) {
-    guard let count = prepareNextBatch(slot, cache, now, &effects), let watcher = watchers[slot] else {
+    guard let count = prepareNextBatch(slot, cache, now, &effects), let watcher = watchers[slot]
+    else {
       return
     }
     switch watcher.phase {

@@ -29,7 +29,8 @@ struct WatcherIndex: Sendable {
   private var kinds: [Kind: [NamespaceAndName: SlotList]] = [:]
 
   mutating func insert(_ id: RequestID, slot: Int, _ scope: ObjectScope) {
-    kinds[scope.kind, default: [:]][Self.namespaceAndName(scope), default: SlotList()].insert(id, slot)
+    kinds[scope.kind, default: [:]][Self.namespaceAndName(scope), default: SlotList()].insert(
+      id, slot)
   }
 
   mutating func remove(_ id: RequestID, _ scope: ObjectScope) {
@@ -54,7 +55,9 @@ struct WatcherIndex: Sendable {
   }
 
   private static func namespaceAndName(_ scope: ObjectScope) -> NamespaceAndName {
-    if let only = scope.singleKey { return NamespaceAndName(namespace: only.namespace, name: only.name) }
+    if let only = scope.singleKey {
+      return NamespaceAndName(namespace: only.namespace, name: only.name)
+    }
     return NamespaceAndName(namespace: scope.namespace ?? "")
   }
 }

@@ -25,7 +25,8 @@ struct CollectionDeletion: Sendable {
 extension WriteRequest {
   private static let warningsMax = 256
 
-  mutating func deleteCollection(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction {
+  mutating func deleteCollection(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction
+  {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
     var deletion: CollectionDeletion
@@ -67,7 +68,8 @@ extension WriteRequest {
       .respond(representation.response(.ok, document: Self.listObject(states, kind, at: revision)))
     }
     guard let custom = kind.custom else { return respond(states) }
-    return try ReadHandler.respondAfterConversion(states, to: custom, &exchange, serving, finish: respond)
+    return try ReadHandler.respondAfterConversion(
+      states, to: custom, &exchange, serving, finish: respond)
   }
 
   /// Returns nil for an object that has already been deleted or recreated. Preconditions apply to
@@ -123,7 +125,8 @@ extension WriteRequest {
           return .callShell(conversion.shellRequest)
         }
         do throws(APIStatus) {
-          for (position, state) in zip(indexes, try conversion.convertedStates(toConvert, in: shellResponse))
+          for (position, state) in zip(
+            indexes, try conversion.convertedStates(toConvert, in: shellResponse))
           {
             states[position] = state
           }
@@ -131,14 +134,17 @@ extension WriteRequest {
           return .respond(error.response)
         }
       }
-      deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustomFields($1) }
-        .map(\.0)
+      deletion.objects += zip(batch, states).filter {
+        options.selector.fields.matchesCustomFields($1)
+      }
+      .map(\.0)
       deletion.unfiltered = deletion.unfiltered.dropFirst(batch.count)
     }
     return nil
   }
 
-  private static func listObject(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
+  private static func listObject(_ states: [ObjectState], _ kind: Kind, at revision: Int64)
+    -> JSONObject
   {
     JSONObject([
       .init(name: "kind", value: .string(kind.listName)),

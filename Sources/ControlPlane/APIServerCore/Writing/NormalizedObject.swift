@@ -52,7 +52,8 @@ struct NormalizedObject: Equatable, Sendable {
       return actual == expected
         ? nil
         : FieldError(
-          path: field, type: .invalid, value: GoStringFormatting.quoted(actual), detail: "must be \(expected)")
+          path: field, type: .invalid, value: GoStringFormatting.quoted(actual),
+          detail: "must be \(expected)")
     }
     guard errors.isEmpty else {
       throw APIStatus(.invalid(kind, name: object.metadata.name, errors))

@@ -39,7 +39,9 @@ enum ObjectAspect: String, Hashable, Sendable {
   func intent(
     from current: StoredObject, to submitted: JSONObject, _ target: WriteTarget
   ) throws(APIStatus) -> WriteIntent {
-    let desired = self == .scale ? submitted : KindVersionConverter.convertForStorage(submitted, of: target.kind)
+    let desired =
+      self == .scale
+      ? submitted : KindVersionConverter.convertForStorage(submitted, of: target.kind)
     // The registry validates only complete objects, and an apply or a conversion can yield any
     // value.
     if self != .mainResource, self != .scale {

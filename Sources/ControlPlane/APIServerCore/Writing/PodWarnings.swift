@@ -179,7 +179,8 @@ struct PodWarnings {
     var seen: Set<String> = []
     return values.enumerated().compactMap { index, value in
       guard !seen.insert(value).inserted else { return nil }
-      return "\(fieldPath).\(list)[\(index)].\(field): duplicate \(field) \(GoStringFormatting.quoted(value))"
+      return
+        "\(fieldPath).\(list)[\(index)].\(field): duplicate \(field) \(GoStringFormatting.quoted(value))"
     }
   }
 

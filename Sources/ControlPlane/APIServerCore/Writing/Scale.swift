@@ -44,7 +44,8 @@ enum Scale {
     var status = JSONObject([.init(name: "replicas", value: .number(actual))])
     let selector =
       kind.isCustom
-      ? paths?.selector?.value(in: object)?.string : selectorString(object["spec"]?["selector"], kind)
+      ? paths?.selector?.value(in: object)?.string
+      : selectorString(object["spec"]?["selector"], kind)
     if let selector, !kind.isCustom || !selector.isEmpty { status["selector"] = .string(selector) }
     return JSONObject([
       .init(name: "kind", value: "Scale"), .init(name: "apiVersion", value: "autoscaling/v1"),

@@ -53,7 +53,9 @@ enum UnsupportedFields {
       + processRuntimeDeviceWarnings(in: CoreV1.PodSpec(spec), at: fieldPath)
   }
 
-  private static func processRuntimeDeviceWarnings(in spec: CoreV1.PodSpec, at fieldPath: String) -> [String] {
+  private static func processRuntimeDeviceWarnings(in spec: CoreV1.PodSpec, at fieldPath: String)
+    -> [String]
+  {
     guard
       spec.runtimeClassName == "process" || spec.containers.contains(where: { $0.image == "none" })
     else { return [] }

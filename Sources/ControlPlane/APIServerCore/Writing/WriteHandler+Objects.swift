@@ -19,8 +19,10 @@ extension WriteRequest {
         until: exchange.arrived.instant + ObjectRegistry.accountWait)
     }
     if options.isDryRun { object.metadata.resourceVersion = "" }
-    let transaction = try transaction([createIntent(of: object, exchange)], manager: fieldManager(options))
-    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
+    let transaction = try transaction(
+      [createIntent(of: object, exchange)], manager: fieldManager(options))
+    return try commitAndRespond(
+      exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// Whether a pod should wait for its service account, which may be created shortly.
@@ -80,8 +82,10 @@ extension WriteRequest {
     try checkMayCreate(exchange)
     var object = object
     object.metadata.resourceVersion = ""
-    let transaction = try transaction([createIntent(of: object, exchange)], manager: fieldManager(options))
-    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
+    let transaction = try transaction(
+      [createIntent(of: object, exchange)], manager: fieldManager(options))
+    return try commitAndRespond(
+      exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// An update or apply that creates an object also requires the `create` permission.
@@ -97,7 +101,8 @@ extension WriteRequest {
   func decodeBody(
     _ exchange: inout RequestState, _ options: WriteOptions, _ aspect: ObjectAspect = .mainResource
   ) throws(APIStatus) -> JSONObject {
-    let reader = RequestBodyDecoder(kind: aspect.bodyKind(target), validation: options.fieldValidation)
+    let reader = RequestBodyDecoder(
+      kind: aspect.bodyKind(target), validation: options.fieldValidation)
     let decoded = try reader.decode(exchange.request)
     exchange.warnings += decoded.warnings
     return decoded.object
@@ -150,7 +155,8 @@ extension WriteRequest {
               detail: "strconv.ParseUint: parsing \"\(specified)\": invalid syntax")
           ]))
     }
-    guard specified.isEmpty || specified == "0", !UpdateRules.allowsUnconditionalUpdate(target.kind) else {
+    guard specified.isEmpty || specified == "0", !UpdateRules.allowsUnconditionalUpdate(target.kind)
+    else {
       return
     }
     throw APIStatus(

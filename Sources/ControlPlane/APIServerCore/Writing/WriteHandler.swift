@@ -66,7 +66,8 @@ enum WriteHandler {
 
   /// POST to `bindings`: the body names the pod.
   private static func handleBinding(
-    _ requested: RequestInfo.ResourceRequest, _ exchange: inout RequestState, _ serving: ServerContext,
+    _ requested: RequestInfo.ResourceRequest, _ exchange: inout RequestState,
+    _ serving: ServerContext,
     _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .create, requested.name.isEmpty, !requested.namespace.isEmpty else {
@@ -128,7 +129,8 @@ struct WriteRequest {
       let transaction = try WriteHandler.makeRegistry(serving.settings).transaction(
         for: Step(intents, guards: guards), in: serving.view, context: &context)
       for intent in intents {
-        warnings += WriteWarnings.contentWarnings(of: intent) + AnnotationWarnings.warnings(of: intent)
+        warnings +=
+          WriteWarnings.contentWarnings(of: intent) + AnnotationWarnings.warnings(of: intent)
       }
       return transaction
     } catch {
@@ -161,7 +163,8 @@ struct WriteRequest {
       try PrivilegeEscalationCheck.requireNoEscalation(transaction, by: user, serving)
       try NodeRestriction(user, serving)?.admitTransaction(transaction)
       if target.kind == .certificateSigningRequest {
-        try SigningAdmission(user: user, serving: serving).admitWrite(written.json, written.key, aspect)
+        try SigningAdmission(user: user, serving: serving).admitWrite(
+          written.json, written.key, aspect)
       }
     }
     if isDryRun {
@@ -175,7 +178,8 @@ struct WriteRequest {
     )
   }
 
-  func fieldManager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager {
+  func fieldManager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager
+  {
     FieldManager(
       name: options.fieldManager, operation: .update, apiVersion: target.served.apiVersion,
       subresource: aspect.rawValue)

@@ -55,7 +55,9 @@ struct WriteOptions: Equatable, Sendable {
           path: "fieldValidation", type: .unsupported, value: "\"\(validation)\"",
           detail: #"supported values: "", "Ignore", "Strict", "Warn""#))
     }
-    guard errors.isEmpty else { throw Self.invalidOptionsError(Self.kindName(exchange.info.verb), errors) }
+    guard errors.isEmpty else {
+      throw Self.invalidOptionsError(Self.kindName(exchange.info.verb), errors)
+    }
   }
 
   private static func kindName(_ verb: RequestInfo.Verb) -> String {

@@ -26,7 +26,8 @@ public enum WriteWarnings {
       return finalizerWarnings(of: object, previous: [])
     case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
       return finalizerWarnings(of: object, previous: Set(old.meta.finalizers))
-    case .create(let kind, let object): return nameWarnings(of: object, kind) + contentWarnings(of: object, kind)
+    case .create(let kind, let object):
+      return nameWarnings(of: object, kind) + contentWarnings(of: object, kind)
     case .update(let old, let object),
       .updateSubresource(let old, let object, .ephemeralContainers):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
@@ -38,7 +39,9 @@ public enum WriteWarnings {
   }
 
   /// Custom objects may have finalizers without a domain, which other kinds reject.
-  private static func finalizerWarnings(of object: JSONObject, previous known: Set<String>) -> [String] {
+  private static func finalizerWarnings(of object: JSONObject, previous known: Set<String>)
+    -> [String]
+  {
     object.metadata.finalizers.filter {
       !$0.contains(byte: "/") && !known.contains($0)
         && !["orphan", "foregroundDeletion"].contains($0)
@@ -85,7 +88,8 @@ public enum WriteWarnings {
         pod.securityProfileWarnings(of: $0) + warnings(of: $0, at: $1)
       }
     }
-    return pod.leading + AddressWarnings.podWarnings(spec, at: fieldPath) + containers + pod.trailing
+    return pod.leading + AddressWarnings.podWarnings(spec, at: fieldPath) + containers
+      + pod.trailing
       + UnsupportedFields.warnings(inPod: spec.json, at: fieldPath)
   }
 
@@ -173,7 +177,9 @@ public enum WriteWarnings {
     return warnings
   }
 
-  private static func resourceQuantityWarnings(_ resources: CoreV1.ResourceRequirements, at fieldPath: String)
+  private static func resourceQuantityWarnings(
+    _ resources: CoreV1.ResourceRequirements, at fieldPath: String
+  )
     -> [String]
   {
     [("limits", resources.limits), ("requests", resources.requests)].flatMap { side, amounts in

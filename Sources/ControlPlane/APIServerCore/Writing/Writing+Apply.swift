@@ -82,7 +82,8 @@ extension WriteRequest {
     var object = object
     object.metadata.resourceVersion = ""
     let transaction = try transaction([createIntent(of: object, exchange)], manager: manager)
-    return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
+    return try commitAndRespond(
+      exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// Parses the body without normalizing it, because apply depends on exactly which fields it has.
@@ -104,7 +105,8 @@ extension WriteRequest {
     }
     let documents: [YAMLDocument]
     do throws(YAMLError) {
-      documents = try YAMLDocument.documents(in: body, options: RequestBodyDecoder.yamlOptions(for: body))
+      documents = try YAMLDocument.documents(
+        in: body, options: RequestBodyDecoder.yamlOptions(for: body))
     } catch {
       throw .badRequest(
         "error decoding YAML: yaml: line \(error.position.line): \(error.reason.text)")
@@ -168,7 +170,9 @@ extension Scale {
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "metadata", value: .object(JSONObject(meta))),
     ])
-    if scale["spec"]?["replicas"] != nil { specReplicasPath(kind).set(.number(replicas), in: &object) }
+    if scale["spec"]?["replicas"] != nil {
+      specReplicasPath(kind).set(.number(replicas), in: &object)
+    }
     return object
   }
 }

@@ -52,7 +52,8 @@ extension WriteRequest {
     switch options.fieldValidation {
     case .strict where !strictErrors.isEmpty:
       throw Self.invalidPatch(
-        patch.valueForErrorMessage(patched), "strict decoding error: \(strictErrors.joined(separator: ", "))")
+        patch.valueForErrorMessage(patched),
+        "strict decoding error: \(strictErrors.joined(separator: ", "))")
     case .warn: exchange.warnings += strictErrors
     case .strict, .ignore: break
     }

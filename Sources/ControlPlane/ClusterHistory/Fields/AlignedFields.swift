@@ -21,7 +21,8 @@ struct AlignedFields {
     parent = path
     let objects = values.compactMap { ($0 ?? [:]).object }
     isList = objects.count < values.count
-    guard let split = isList ? Self.keyedByMergeKey(values) : objects, !split.allSatisfy(\.isEmpty) else {
+    guard let split = isList ? Self.keyedByMergeKey(values) : objects, !split.allSatisfy(\.isEmpty)
+    else {
       return nil
     }
     versions = split

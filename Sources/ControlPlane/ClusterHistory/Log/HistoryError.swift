@@ -12,7 +12,9 @@ enum HistoryError: Error, CustomStringConvertible {
     }
   }
 
-  static func wrappingDiskErrors<Value>(_ body: () throws(DiskError) -> Value) throws(HistoryError) -> Value {
+  static func wrappingDiskErrors<Value>(_ body: () throws(DiskError) -> Value) throws(HistoryError)
+    -> Value
+  {
     do { return try body() } catch { throw .disk(error) }
   }
 }

@@ -20,7 +20,9 @@ struct HistoryGap: Hashable, Sendable {
   var end: WallTime
 
   /// Whether the state at this revision is unknown.
-  func containsRevision(_ revision: Int64) -> Bool { (after == 0 || revision > after) && revision < through }
+  func containsRevision(_ revision: Int64) -> Bool {
+    (after == 0 || revision > after) && revision < through
+  }
 
   var message: String {
     let limit = "\(end.rfc3339) (revision \(through))"

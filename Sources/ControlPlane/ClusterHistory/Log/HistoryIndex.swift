@@ -105,7 +105,8 @@ struct HistoryIndex {
       rebuild(from: entries.sorted { sortKey($0) < sortKey($1) })
     }
     remove(
-      entries.compactMap { entry in previous(entry).flatMap { sortKey($0) == sortKey(entry) ? $0 : nil }
+      entries.compactMap { entry in
+        previous(entry).flatMap { sortKey($0) == sortKey(entry) ? $0 : nil }
       })
   }
 

@@ -7,7 +7,9 @@ extension HistoryLog {
   /// changes of the namespaces that use the most. The last version of an object is always kept.
   mutating func expireChanges(through time: WallTime, bytesMax: Int) throws(HistoryError) {
     let lastOld = index.entries.prefix { $0.time <= time }.last?.revision ?? 0
-    let old = index.entries(after: 0, through: lastOld).filter { !unneededEntries(after: $0).isEmpty }
+    let old = index.entries(after: 0, through: lastOld).filter {
+      !unneededEntries(after: $0).isEmpty
+    }
     var expired = old.flatMap(unneededEntries)
     var (common, horizons) = (manifest.commonGaps, manifest.horizons)
     if let last = old.last { common = common.starting(with: initialGap(at: last)) }
@@ -36,7 +38,9 @@ extension HistoryLog {
       if case .object(let key)? = StoreKey(object.key) { key.scope } else { "" }
     }
     let candidates = Dictionary(
-      grouping: index.entries(after: revision, through: .max).filter { !unneededEntries(after: $0).isEmpty }
+      grouping: index.entries(after: revision, through: .max).filter {
+        !unneededEntries(after: $0).isEmpty
+      }
     ) { scopes[Int($0.object)] }
     let sizes = candidates.mapValues { Self.totalBytes(of: $0.flatMap(unneededEntries)) }
     // `level` becomes the largest per-namespace size limit that frees `excess` bytes in total.
@@ -71,7 +75,8 @@ extension HistoryLog {
   /// the purge.
   mutating func purge(_ purges: some Sequence<PurgeRequest>) throws(HistoryError) {
     let purged = purges.filter { $0.revision <= manifest.revision }.flatMap { purge in
-      index.versions(from: index.entry(of: purge.key, at: firstKnownRevision(of: purge))).dropFirst()
+      index.versions(from: index.entry(of: purge.key, at: firstKnownRevision(of: purge)))
+        .dropFirst()
     }
     guard !purged.isEmpty else { return }
     index.remove(purged)
@@ -81,7 +86,8 @@ extension HistoryLog {
   /// Returns the revision from which a purged object's versions are kept. For a purge within a gap,
   /// this is the end of the gap, because the version that was current at the purge is unknown.
   func firstKnownRevision(of purge: PurgeRequest) -> Int64 {
-    manifest.commonGaps.first { $0.cause == .missed && $0.containsRevision(purge.revision) }?.through
+    manifest.commonGaps.first { $0.cause == .missed && $0.containsRevision(purge.revision) }?
+      .through
       ?? purge.revision
   }
 }

@@ -11,7 +11,9 @@ extension HistoryReader {
   /// Returns the newest changes, newest first. If there are more, `next` is the value of `until`
   /// for the next page.
   func changes() throws -> JSONValue {
-    let (since, until) = (try revisionParameter("since") ?? 0, try revisionParameter("until") ?? request.revision)
+    let (since, until) = (
+      try revisionParameter("since") ?? 0, try revisionParameter("until") ?? request.revision
+    )
     let limit = min(max(try integerParameter("limit") ?? 100, 1), 10_000)
     let (user, includesControllers) = (
       request["user"].map { Bytes($0) }, request["controllers"] != "false"
@@ -51,7 +53,8 @@ extension HistoryReader {
     case (.terminate, .remove): action = "removed"
     case (.terminate, .terminate), (.some, .update):
       let (old, new) = (try previous.map(storedObject) ?? JSONObject(), try storedObject(entry))
-      fields = FieldChange.all(from: DeclaredContent.declaredFields(old), to: DeclaredContent.declaredFields(new))
+      fields = FieldChange.all(
+        from: DeclaredContent.declaredFields(old), to: DeclaredContent.declaredFields(new))
       if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.directory)) {
         action = "finished"
       }

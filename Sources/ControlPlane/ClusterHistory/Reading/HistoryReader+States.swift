@@ -40,7 +40,9 @@ extension HistoryReader {
 
   /// Returns the differences between the states at two points.
   func diff() throws -> JSONValue {
-    guard let from = try knownRevisionParameter("from") else { throw APIStatus.badRequest("specify from") }
+    guard let from = try knownRevisionParameter("from") else {
+      throw APIStatus.badRequest("specify from")
+    }
     let to = try knownRevisionParameter("to") ?? request.revision
     if named != nil { _ = try namedObject() }
     var changed: [Bytes: ObjectKey] = [:]
@@ -52,7 +54,8 @@ extension HistoryReader {
       // Skip an object whose earlier state is unknown because it was purged.
       if purges[bytes].map(log.firstKnownRevision) ?? 0 > min(from, to) { return nil }
       let (old, new) = (version(of: bytes, at: from), version(of: bytes, at: to))
-      let fields = FieldChange.all(from: try old.map(declaredFields), to: try new.map(declaredFields))
+      let fields = FieldChange.all(
+        from: try old.map(declaredFields), to: try new.map(declaredFields))
       guard !fields.isEmpty || (old == nil) != (new == nil) else { return nil }
       var json = identityJSON(of: key)
       json["action"] = old == nil ? "created" : new == nil ? "deleted" : "updated"
@@ -69,7 +72,8 @@ extension HistoryReader {
   func lastChangePerField() throws -> JSONValue {
     let (key, last) = try namedObject()
     guard last.operation != .remove else {
-      throw APIStatus(404, "NotFound", "\(displayName(of: key)) was deleted; see its history instead")
+      throw APIStatus(
+        404, "NotFound", "\(displayName(of: key)) was deleted; see its history instead")
     }
     func leafFields(_ entry: Entry) throws -> [FieldChange] {
       FieldChange.all(from: nil, to: try declaredFields(entry))

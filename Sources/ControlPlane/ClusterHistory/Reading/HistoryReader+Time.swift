@@ -6,14 +6,17 @@ extension HistoryReader {
   func integerParameter(_ parameter: String) throws -> Int64? {
     guard let text = request[parameter] else { return nil }
     guard let number = Int64(text), number >= 0 else {
-      throw APIStatus.badRequest("\(parameter): expected a number, not \(GoStringFormatting.quoted(text))")
+      throw APIStatus.badRequest(
+        "\(parameter): expected a number, not \(GoStringFormatting.quoted(text))")
     }
     return number
   }
 
   /// Returns the revision that was current at the point in time that a parameter specifies. For a
   /// point within a gap, returns the last revision before the gap.
-  func revisionParameter(_ parameter: String) throws -> Int64? { try resolveRevisionAndGap(parameter)?.revision }
+  func revisionParameter(_ parameter: String) throws -> Int64? {
+    try resolveRevisionAndGap(parameter)?.revision
+  }
 
   /// Returns the revision at the point in time that a parameter specifies. Throws 410 if the state
   /// at that point is unknown.
@@ -28,7 +31,9 @@ extension HistoryReader {
     gaps.filter { $0.through > start && $0.after < end }
   }
 
-  private func resolveRevisionAndGap(_ parameter: String) throws -> (revision: Int64, gap: HistoryGap?)? {
+  private func resolveRevisionAndGap(_ parameter: String) throws -> (
+    revision: Int64, gap: HistoryGap?
+  )? {
     guard let text = request[parameter] else { return nil }
     if let revision = Int64(text), revision >= 0 {
       guard revision <= request.revision else {

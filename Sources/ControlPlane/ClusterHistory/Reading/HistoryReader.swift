@@ -27,7 +27,8 @@ final class HistoryReader {
   /// A response is built in memory, so a request that needs more is rejected.
   private static let responseBytesMax = 64 << 20
 
-  init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: PurgeRequest], now: WallTime) throws
+  init(_ request: HistoryRequest, of log: HistoryLog, purges: [Bytes: PurgeRequest], now: WallTime)
+    throws
   {
     (self.request, self.log, self.purges, self.now) = (request, log, purges, now)
     let kind = try request["resource"].map { try Self.kind(named: $0, request, log.index) }
@@ -64,7 +65,8 @@ final class HistoryReader {
     {
       return key.kind
     }
-    throw APIStatus.badRequest("the server doesn't have a resource type \(GoStringFormatting.quoted(text))")
+    throw APIStatus.badRequest(
+      "the server doesn't have a resource type \(GoStringFormatting.quoted(text))")
   }
 
   var index: HistoryIndex { log.index }
@@ -180,7 +182,9 @@ final class HistoryReader {
     return DeclaredContent.object(in: try log.readValue(entry))
   }
 
-  func declaredFields(_ entry: Entry) throws -> JSONObject { DeclaredContent.declaredFields(try storedObject(entry)) }
+  func declaredFields(_ entry: Entry) throws -> JSONObject {
+    DeclaredContent.declaredFields(try storedObject(entry))
+  }
 
   // MARK: - Output
 

@@ -78,12 +78,14 @@ extension HistoryRecorder {
     case .blame: return APIResponse(json: try reader.lastChangePerField())
     case .undo: return APIResponse(json: try UndoPlanner(reader).plan.json)
     case .purge:
-      let request = PurgeRequest.request(for: try reader.keyToPurge(), by: next.request.user, at: now.wall)
+      let request = PurgeRequest.request(
+        for: try reader.keyToPurge(), by: next.request.user, at: now.wall)
       next.stage = .storingPurge(callStore(.txn(request)))
       return nil
     case .records:
       let page = try log.backfillPage(
-        after: try reader.integerParameter("after") ?? 0, through: try reader.integerParameter("through") ?? 0,
+        after: try reader.integerParameter("after") ?? 0,
+        through: try reader.integerParameter("through") ?? 0,
         bytes: settings.segmentBytes)
       return APIResponse(.ok, ["content-type": "application/octet-stream"], body: page.encoded)
     }

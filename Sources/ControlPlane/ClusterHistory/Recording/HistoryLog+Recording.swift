@@ -20,7 +20,8 @@ extension HistoryLog {
   }
 
   /// Records how one page of a list differs from the last known state.
-  mutating func recordListPage(_ page: [KeyValue], at revision: Int64, now: WallTime) throws(HistoryError)
+  mutating func recordListPage(_ page: [KeyValue], at revision: Int64, now: WallTime)
+    throws(HistoryError)
   {
     for stored in page {
       let change = HistoryRecord(

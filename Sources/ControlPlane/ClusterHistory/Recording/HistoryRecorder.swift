@@ -71,7 +71,8 @@ public struct HistoryRecorder {
 
   /// `secret` becomes the encryption key if the store has none yet.
   public init(
-    _ settings: HistorySettings, disk: any Disk, secret: Bytes, entropy: UInt64, at start: ClockReading,
+    _ settings: HistorySettings, disk: any Disk, secret: Bytes, entropy: UInt64,
+    at start: ClockReading,
     makeKey: @escaping (Bytes) -> (any EncryptionKey)?
   ) {
     (self.settings, self.disk, self.makeKey, now) = (settings, disk, makeKey, start)
@@ -123,7 +124,8 @@ public struct HistoryRecorder {
 
   private mutating func runDueWork() throws(HistoryError) {
     if case .closed(let until) = phase, until <= now.instant, shared.isSecretStored {
-      phase = .opening(callStore(.range(RangeRequest(key: SharedHistoryKeys.secretKey, countOnly: true))))
+      phase = .opening(
+        callStore(.range(RangeRequest(key: SharedHistoryKeys.secretKey, countOnly: true))))
     }
     guard case .following(let watch) = phase else { return }
     let reached = log?.manifest.revision ?? 0
@@ -160,7 +162,8 @@ public struct HistoryRecorder {
       return handleFailure(result.failureReason)
     }
     guard let key = makeKey(shared.secret) else {
-      return handleFailure("the store key \(SharedHistoryKeys.secretKey) does not contain an encryption key")
+      return handleFailure(
+        "the store key \(SharedHistoryKeys.secretKey) does not contain an encryption key")
     }
     log = try HistoryLog(
       on: disk, key: key, storeRevision: revision, segmentBytes: settings.segmentBytes

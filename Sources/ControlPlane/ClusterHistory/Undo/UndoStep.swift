@@ -69,7 +69,8 @@ extension UndoStep {
     func stringField(_ name: String) -> String { json[name]?.string ?? "" }
     self.init(
       action: action, path: path, body: body, managedFields: request["managedFields"],
-      reference: stringField("object"), resource: stringField("resource"), namespace: stringField("namespace"),
+      reference: stringField("object"), resource: stringField("resource"),
+      namespace: stringField("namespace"),
       name: stringField("name"), fields: json["fields"]?.array ?? [])
   }
 }

@@ -18,7 +18,9 @@ extension CronSchedule {
       text = text.drop { $0 != " " }.drop { $0 == " " }
     }
     if text.isEmpty { throw ParseError(text: "empty spec string") }
-    let rule = text.hasPrefix("@") ? try Self.parseDescriptor(String(text)) : try Self.parseCalendarFields(text)
+    let rule =
+      text.hasPrefix("@")
+      ? try Self.parseDescriptor(String(text)) : try Self.parseCalendarFields(text)
     self.init(rule: rule, zone: zone)
   }
 
@@ -57,7 +59,8 @@ extension CronSchedule {
           "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
         ], from: 1)),
     Bounds(
-      min: 0, max: 6, names: numbersByName(["sun", "mon", "tue", "wed", "thu", "fri", "sat"], from: 0)),
+      min: 0, max: 6,
+      names: numbersByName(["sun", "mon", "tue", "wed", "thu", "fri", "sat"], from: 0)),
   ]
 
   private static func numbersByName(_ names: [String], from first: Int) -> [String: Int] {

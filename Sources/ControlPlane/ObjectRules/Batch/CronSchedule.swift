@@ -66,7 +66,9 @@ public struct CronSchedule: Sendable {
       return now - previous < seconds ? nil : Self.wallTime(now - (now - previous) % seconds)
     case .calendar(let fields):
       let earliest = max(previous + 1, now - Self.horizonSeconds)
-      return findMatchingTime(fields, from: now / 60 * 60, within: earliest...now) { $0.lowerBound - 60 }
+      return findMatchingTime(fields, from: now / 60 * 60, within: earliest...now) {
+        $0.lowerBound - 60
+      }
     }
   }
 

@@ -18,7 +18,8 @@ public struct JobIndexes: Equatable, Sendable {
       let limits = interval.split(byte: "-", omittingEmptySubsequences: false)
       guard limits.count <= 2 else {
         throw ParseError(
-          text: "the fragment \(GoStringFormatting.quoted(String(interval))) violates the requirement that an "
+          text:
+            "the fragment \(GoStringFormatting.quoted(String(interval))) violates the requirement that an "
             + "index interval can have at most two parts separated by '-'")
       }
       let low = try Self.parseIndex(limits[0], completions)
@@ -98,7 +99,9 @@ public struct JobIndexes: Equatable, Sendable {
     throw ParseError(text: "non-increasing order, previous: \(previous), current: \(current)")
   }
 
-  private static func parseIndex(_ text: Substring, _ completions: Int64) throws(ParseError) -> Int64 {
+  private static func parseIndex(_ text: Substring, _ completions: Int64) throws(ParseError)
+    -> Int64
+  {
     let quoted = GoStringFormatting.quoted(String(text))
     guard let number = Int64(text), number >= 0 else {
       throw ParseError(text: "cannot convert string to integer for index: \(quoted)")

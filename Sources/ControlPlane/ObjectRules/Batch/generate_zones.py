@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes ZoneRules.generated.swift from the IANA time zone database.
+"""Writes TimeZoneRules.generated.swift from the IANA time zone database.
 
     pip install --upgrade tzdata && python3 generate_zones.py
 
@@ -34,14 +34,14 @@ def yearly(rule):
     summer = -seconds(summer) if summer else standard + 3600
     changes = [(*dates[:4], standard, summer), (*dates[4:], summer, standard)]
     return [
-        f"Yearly(month: {month}, week: {week}, weekday: {weekday}, "
+        f"YearlyChange(month: {month}, week: {week}, weekday: {weekday}, "
         f"second: {seconds(time or '2') - before}, offset: {after})"
         for month, week, weekday, time, before, after in sorted(changes, key=lambda c: int(c[0]))
     ]
 
 
 def rules(data):
-    """Gives the arguments of ZoneRules for a TZif file."""
+    """Gives the arguments of TimeZoneRules for a TZif file."""
     data = data[data.index(b"TZif", 4):]
     count, kinds = struct.unpack_from(">2I", data, 32)
     times = struct.unpack_from(f">{count}q", data, 44)
@@ -51,7 +51,7 @@ def rules(data):
     changes = [(time, offset) for time, offset in changes if time >= SINCE]
     assert all(time % 60 == offset % 60 == 0 for time, offset in changes + [(0, first)])
     lists = {
-        "changes": [f"Change(at: {time}, offset: {offset})" for time, offset in changes],
+        "changes": [f"OffsetChange(at: {time}, offset: {offset})" for time, offset in changes],
         "yearly": yearly(data.split(b"\n")[-2].decode()),
     }
     return f"offset: {first}" + "".join(
@@ -69,15 +69,15 @@ def main():
         "// (https://www.iana.org/time-zones), which is in the public domain.",
         "// swift-format-ignore-file",
         "",
-        "extension ZoneRules {",
+        "extension TimeZoneRules {",
         "  /// Calls `add` with each set of rules and its zones' names, separated by white space.",
-        "  static func database(_ add: (ZoneRules, String) -> Void) {",
+        "  static func database(_ add: (TimeZoneRules, String) -> Void) {",
     ]
     for arguments, names in zones.items():
         wrapped = textwrap.wrap(" ".join(names), 94, break_on_hyphens=False)
-        lines += [f'    add(ZoneRules({arguments}), """']
+        lines += [f'    add(TimeZoneRules({arguments}), """']
         lines += [f"      {line}" for line in wrapped + ['""")']]
-    target = pathlib.Path(__file__).with_name("ZoneRules.generated.swift")
+    target = pathlib.Path(__file__).with_name("TimeZoneRules.generated.swift")
     target.write_text("\n".join(lines + ["  }", "}", ""]))
 
 

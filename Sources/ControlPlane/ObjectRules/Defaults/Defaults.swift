@@ -47,7 +47,9 @@ public enum Defaults {
   }
 
   static func defaultTemplateInSpec(_ spec: inout JSONObject) -> Bool {
-    editMember("template", of: &spec) { template in editMember("spec", of: &template, defaultPodSpec) }
+    editMember("template", of: &spec) { template in
+      editMember("spec", of: &template, defaultPodSpec)
+    }
   }
 
   /// Adds the label with which selectors can match a namespace by name (NamespaceDefaultLabelName).

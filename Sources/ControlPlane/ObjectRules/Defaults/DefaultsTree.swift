@@ -23,7 +23,9 @@ struct DefaultsTree: Sendable {
     for row in rows.split(byte: "\n") {
       let parts = row.split(byte: " ", maxSplits: 2)
       precondition(parts.count == 3 && (parts[1] == "=" || parts[1] == "~"), "bad row \(row)")
-      guard let value = Self.parseValue(parts[2]) else { preconditionFailure("bad value in \(row)") }
+      guard let value = Self.parseValue(parts[2]) else {
+        preconditionFailure("bad value in \(row)")
+      }
       insert(parts[0].split(byte: ".")[...], value, zeroIsAbsent: parts[1] == "~")
     }
   }

@@ -49,7 +49,9 @@ enum PodDefaults {
     } else if let image = volume.image, (image["pullPolicy"]?.string ?? "").isEmpty {
       volume.image?["pullPolicy"] = .string(pullPolicy(of: image["reference"]?.string ?? ""))
     } else {
-      Defaults.editMember("emptyDir", of: &volume.json) { Quantities.canonicalize("sizeLimit", of: &$0) }
+      Defaults.editMember("emptyDir", of: &volume.json) {
+        Quantities.canonicalize("sizeLimit", of: &$0)
+      }
     }
   }
 

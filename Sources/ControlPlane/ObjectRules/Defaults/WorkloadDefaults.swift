@@ -139,7 +139,9 @@ extension Defaults {
 
   static func defaultPodTemplate(_ object: inout JSONObject) {
     ConstantDefaults.podTemplate.apply(to: &object)
-    editMember("template", of: &object) { template in editMember("spec", of: &template, defaultPodSpec) }
+    editMember("template", of: &object) { template in
+      editMember("spec", of: &template, defaultPodSpec)
+    }
   }
 
   // MARK: - Jobs
@@ -167,7 +169,9 @@ extension Defaults {
   static func defaultCronJob(_ object: inout JSONObject) {
     ConstantDefaults.cronJob.apply(to: &object)
     editMember("spec", of: &object) { spec in
-      editMember("jobTemplate", of: &spec) { jobs in editMember("spec", of: &jobs, defaultTemplateInSpec) }
+      editMember("jobTemplate", of: &spec) { jobs in
+        editMember("spec", of: &jobs, defaultTemplateInSpec)
+      }
     }
   }
 

@@ -91,7 +91,8 @@ public struct IngressAnnotations {
 
   /// The warning for a client that writes an Ingress with an unusable annotation.
   public static func warning(for ingress: JSONObject, in view: ClusterView) -> String? {
-    guard IngressClasses.findClass(for: ingress, in: view).map(IngressClasses.isKeelsonClass) == true
+    guard
+      IngressClasses.findClass(for: ingress, in: view).map(IngressClasses.isKeelsonClass) == true
     else {
       return nil
     }

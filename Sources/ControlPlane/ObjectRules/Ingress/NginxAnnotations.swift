@@ -34,7 +34,9 @@ public struct NginxAnnotations {
     let meta = ObjectMeta(of: ingress)
     reader = AnnotationReader(annotations: meta.annotations)
     let clients = readSourceRangeFilters()
-    let logins = [readBasicAuth(in: meta.namespace), readExternalAuth(NetworkingV1.Ingress(ingress).spec)]
+    let logins = [
+      readBasicAuth(in: meta.namespace), readExternalAuth(NetworkingV1.Ingress(ingress).spec),
+    ]
     readBackendTLS(in: meta.namespace)
     isCanary = reader.readBool("canary") == true
     securityErrors = exchange(&reader.errors, with: [])
@@ -108,9 +110,13 @@ public struct NginxAnnotations {
     let schemes: [String: IngressRoute.Scheme] = [
       "HTTP": .http, "AUTO_HTTP": .http, "HTTPS": .https, "GRPC": .h2c, "GRPCS": .h2,
     ]
-    backendScheme = reader.readChoice("backend-protocol", schemes.keys.sorted()).flatMap { schemes[$0] }
+    backendScheme = reader.readChoice("backend-protocol", schemes.keys.sorted()).flatMap {
+      schemes[$0]
+    }
     let verifies = reader.readBool("proxy-ssl-verify") == true
-    backendTLS = reader.readSecretReference("proxy-ssl-secret", in: namespace).map { ($0, verifies) }
+    backendTLS = reader.readSecretReference("proxy-ssl-secret", in: namespace).map {
+      ($0, verifies)
+    }
     serverName = reader.readText("proxy-ssl-name", "a host name", where: IngressRoute.isValidHost)
     // This annotation is accepted but has no effect, because the server name (SNI) is always sent.
     _ = reader.readBool("proxy-ssl-server-name")
@@ -127,7 +133,8 @@ public struct NginxAnnotations {
     guard reader.readBool("enable-cors") == true else { return nil }
     let errorCount = reader.errors.count
     func readTokenList(_ name: String) -> String? {
-      reader.readList(name, of: "names") { RouteFilter.isHTTPToken($0) ? $0 : nil }?.joined(separator: ", ")
+      reader.readList(name, of: "names") { RouteFilter.isHTTPToken($0) ? $0 : nil }?.joined(
+        separator: ", ")
     }
     let origins = reader.readList("cors-allow-origin", of: "origins such as https://example.com") {
       $0 == "*" || (try? URL($0))?.target == "/" ? ($0.removingSuffix("/") ?? $0).lowercased() : nil
@@ -136,11 +143,16 @@ public struct NginxAnnotations {
       "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,"
       + "Content-Type,Range,Authorization"
     let headers: [(String, String?)] = [
-      ("allow-methods", readTokenList("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"),
+      (
+        "allow-methods",
+        readTokenList("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"
+      ),
       ("allow-headers", readTokenList("cors-allow-headers") ?? defaultHeaders),
       ("expose-headers", readTokenList("cors-expose-headers")),
       ("allow-credentials", reader.readBool("cors-allow-credentials") == false ? nil : "true"),
-      ("max-age", String(reader.readInteger("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)),
+      (
+        "max-age", String(reader.readInteger("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)
+      ),
     ]
     // Do not fall back to the defaults, which could allow more than the invalid value was meant to.
     guard reader.errors.count == errorCount else { return nil }
@@ -165,7 +177,8 @@ public struct NginxAnnotations {
     for (name, status) in [("temporal-redirect", Int64(302)), ("permanent-redirect", 301)] {
       guard let location = reader.readURLTemplate(name) else { continue }
       filters.append(
-        .redirect(to: location, status: reader.readInteger("\(name)-code", in: 300...308) ?? status))
+        .redirect(to: location, status: reader.readInteger("\(name)-code", in: 300...308) ?? status)
+      )
     }
     let root = reader.readText("app-root", "a path") {
       $0.hasPrefix(bytes: "/") && !$0.contains(byte: "$")
@@ -183,11 +196,14 @@ public struct NginxAnnotations {
       !$0.contains(byte: "$") && (try? URL("http://" + $0))?.path == ""
     }
     if let host { filters.append(.editHeader(.set, "host", host)) }
-    if let prefix = reader.readText("x-forwarded-prefix", "a path", where: { !$0.contains(byte: "$") })
+    if let prefix = reader.readText(
+      "x-forwarded-prefix", "a path", where: { !$0.contains(byte: "$") })
     {
       filters.append(.editHeader(.set, "x-forwarded-prefix", prefix))
     }
-    upstream.connectSeconds = reader.readSeconds("proxy-connect-timeout").map { UInt16(min($0, 75)) }
+    upstream.connectSeconds = reader.readSeconds("proxy-connect-timeout").map {
+      UInt16(min($0, 75))
+    }
     // haproxy has one timeout for both directions.
     let timeouts = ["read", "send"].compactMap { reader.readSeconds("proxy-\($0)-timeout") }
     if let seconds = timeouts.max() { filters.append(.timeout(milliseconds: seconds * 1000)) }
@@ -196,7 +212,9 @@ public struct NginxAnnotations {
   private mutating func readAffinity() {
     guard reader.readChoice("affinity", ["cookie"]) != nil else { return }
     func readCookieAttribute(_ name: String) -> String? {
-      reader.readText("session-cookie-\(name)", "text without a semicolon") { !$0.contains(byte: ";") }
+      reader.readText("session-cookie-\(name)", "text without a semicolon") {
+        !$0.contains(byte: ";")
+      }
     }
     _ = reader.readChoice("affinity-mode", ["persistent"])
     let ages = ["max-age", "expires"].compactMap { reader.readSeconds("session-cookie-\($0)") }
@@ -207,7 +225,8 @@ public struct NginxAnnotations {
       },
       reader.readBool("session-cookie-secure") == true ? "; Secure" : nil,
     ]
-    let name = reader.readText("session-cookie-name", "a cookie name", where: RouteFilter.isHTTPToken)
+    let name = reader.readText(
+      "session-cookie-name", "a cookie name", where: RouteFilter.isHTTPToken)
     upstream.isSticky = true
     filters.append(
       .sessionAffinity(

@@ -96,7 +96,9 @@ struct Quota {
     by expression: CoreV1.ScopedResourceSelectorRequirement, _ json: JSONObject, _ kind: Kind
   ) -> Bool {
     let scope = expression.scopeName
-    guard let names = classNames(for: scope, json, kind) else { return isInScope(scope, json, kind) }
+    guard let names = classNames(for: scope, json, kind) else {
+      return isInScope(scope, json, kind)
+    }
     let values = expression.values
     switch expression.operator {
     case "In": return (names.isEmpty ? [""] : names).contains(where: values.contains)

@@ -16,6 +16,7 @@ extension CustomKindVersion {
   }
 
   func errors(inNew object: JSONObject) -> [FieldError] {
-    version.schema.validate(object, replacing: nil).errors + (version.scale?.errors(in: object) ?? [])
+    version.schema.validate(object, replacing: nil).errors
+      + (version.scale?.errors(in: object) ?? [])
   }
 }

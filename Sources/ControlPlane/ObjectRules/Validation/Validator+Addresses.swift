@@ -51,7 +51,8 @@ extension Validator {
     let before = NetworkingV1.ServiceCIDR(old).spec.cidrs
     guard networks.count == before.count || before.count == 1 && networks.count == 2 else {
       return report(
-        .invalid, "spec.cidrs", value: GoStringFormatting.formatList(networks), "field is immutable")
+        .invalid, "spec.cidrs", value: GoStringFormatting.formatList(networks), "field is immutable"
+      )
     }
     for (position, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
       invalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
@@ -66,7 +67,9 @@ extension Validator {
     guard texts.count > 1, networks.count == texts.count,
       texts.count > 2 || networks[0].base.isIPv4 == networks[1].base.isIPv4
     else { return }
-    report(.invalid, field, value: GoStringFormatting.formatList(texts), "\(detail) each IP family\(example)")
+    report(
+      .invalid, field, value: GoStringFormatting.formatList(texts),
+      "\(detail) each IP family\(example)")
   }
 
   // MARK: - Status

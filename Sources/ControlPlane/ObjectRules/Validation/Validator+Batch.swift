@@ -91,7 +91,8 @@ extension Validator {
       validator.validateCompletionsUpdate(spec, replacing: before)
       if spec.selector != before.selector {
         validator.report(
-          .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", spec.selector?.value),
+          .invalid, "selector",
+          value: GoStringFormatting.formatStruct("v1.LabelSelector", spec.selector?.value),
           "field is immutable")
       }
       validator.validateJobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
@@ -202,7 +203,8 @@ extension Validator {
     validateJobTemplateSpec(spec)
     if let selector = spec.selector {
       report(
-        .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
+        .invalid, "selector",
+        value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
         "`selector` will be auto-generated")
     }
     if spec.manualSelector == true {

@@ -36,7 +36,8 @@ extension Validator {
   mutating func validateNonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
     guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
     report(
-      .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
+      .invalid, "selector",
+      value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
       "empty selector is invalid for \(kind)")
   }
 
@@ -76,7 +77,8 @@ extension Validator {
   mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(
-      .invalid, field, value: GoStringFormatting.formatIntOrString(value), "must not be greater than 100%")
+      .invalid, field, value: GoStringFormatting.formatIntOrString(value),
+      "must not be greater than 100%")
   }
 
   mutating func validateDaemonSetStatus(_ status: JSONObject) {
@@ -161,7 +163,8 @@ extension Validator {
       if let rolling {
         report(
           .invalid, "updateStrategy.rollingUpdate",
-          value: GoStringFormatting.formatStruct("apps.RollingUpdateStatefulSetStrategy", rolling.value),
+          value: GoStringFormatting.formatStruct(
+            "apps.RollingUpdateStatefulSetStrategy", rolling.value),
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
@@ -181,7 +184,9 @@ extension Validator {
     guard rolling.maxUnavailable != nil else { return }
     let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     if Self.number(unavailable) == 0 {
-      report(.invalid, "maxUnavailable", value: GoStringFormatting.formatIntOrString(unavailable), "cannot be 0")
+      report(
+        .invalid, "maxUnavailable", value: GoStringFormatting.formatIntOrString(unavailable),
+        "cannot be 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
   }
@@ -264,7 +269,8 @@ extension Validator {
   mutating func validateControllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["data"] != old["data"] else { return }
     report(
-      .invalid, "data", value: GoStringFormatting.formatStruct("runtime.RawExtension", object["data"]),
+      .invalid, "data",
+      value: GoStringFormatting.formatStruct("runtime.RawExtension", object["data"]),
       "field is immutable")
   }
 }

@@ -132,7 +132,9 @@ extension Validator {
     let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
     let known = Set(stored)
     for name in storage.prefix(8) where !known.contains(name) {
-      report(.invalid, field, value: GoStringFormatting.formatList(stored), "must have the storage version \(name)")
+      report(
+        .invalid, field, value: GoStringFormatting.formatList(stored),
+        "must have the storage version \(name)")
     }
     let names = Set(versions.map { $0["name"]?.string ?? "" })
     for (index, name) in stored.enumerated() where !names.contains(name) {

@@ -146,7 +146,8 @@ extension Validator {
       if types.count > 2 {
         return validator.report(
           .invalid, "policyTypes",
-          value: "[]networking.PolicyType{\(types.map(GoStringFormatting.quoted).joined(separator: ", "))}",
+          value:
+            "[]networking.PolicyType{\(types.map(GoStringFormatting.quoted).joined(separator: ", "))}",
           "may not specify more than two policyTypes")
       }
       validator.forEach("policyTypes", spec.policyTypes) { validator, type in

@@ -81,7 +81,8 @@ extension Validator {
   mutating func validateRoleBindingUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["roleRef"] != old["roleRef"] else { return }
     report(
-      .invalid, "roleRef", value: GoStringFormatting.formatStruct("rbac.RoleRef", object["roleRef"]),
+      .invalid, "roleRef",
+      value: GoStringFormatting.formatStruct("rbac.RoleRef", object["roleRef"]),
       "cannot change roleRef")
   }
 }

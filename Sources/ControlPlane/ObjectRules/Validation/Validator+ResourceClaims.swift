@@ -230,7 +230,8 @@ extension Validator {
       if !seen.insert(key).inserted { validator.duplicate(nil, key) }
       guard !names.contains(claim.name) else { return }
       validator.report(
-        .notFound, value: GoStringFormatting.quoted(claim.name), "must be a name in the pod's resourceClaims")
+        .notFound, value: GoStringFormatting.quoted(claim.name),
+        "must be a name in the pod's resourceClaims")
     }
   }
 }

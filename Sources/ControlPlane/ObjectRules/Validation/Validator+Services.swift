@@ -68,7 +68,8 @@ extension Validator {
       validator.validateQualifiedName("appProtocol", port.appProtocol)
       let pair = "\(port.protocol) \(port.port)"
       if !seen.insert(pair).inserted {
-        validator.report(.duplicate, value: GoStringFormatting.formatStruct("core.ServicePort", port.value))
+        validator.report(
+          .duplicate, value: GoStringFormatting.formatStruct("core.ServicePort", port.value))
       }
     }
   }

@@ -155,7 +155,8 @@ extension Validator {
     if capacity.isEmpty { required("capacity") }
     if capacity["storage"] == nil || capacity.json.members.count > 1 {
       report(
-        .unsupported, "capacity", value: GoStringFormatting.formatStruct("core.ResourceList", spec.capacity.value),
+        .unsupported, "capacity",
+        value: GoStringFormatting.formatStruct("core.ResourceList", spec.capacity.value),
         Self.supported(["storage"]))
     }
     within("capacity") { validator in

@@ -124,7 +124,8 @@ extension Validator {
   mutating func validateVolumeAttachmentUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["spec"] != old["spec"] else { return }
     report(
-      .invalid, "spec", value: GoStringFormatting.formatStruct("storage.VolumeAttachmentSpec", object["spec"]),
+      .invalid, "spec",
+      value: GoStringFormatting.formatStruct("storage.VolumeAttachmentSpec", object["spec"]),
       "field is immutable")
   }
 

@@ -42,7 +42,8 @@ extension Validator {
           !targets.contains(container.targetContainerName)
         {
           validator.report(
-            .notFound, "targetContainerName", value: GoStringFormatting.quoted(container.targetContainerName))
+            .notFound, "targetContainerName",
+            value: GoStringFormatting.quoted(container.targetContainerName))
         }
         for member in container.json.members where !Self.ephemeralFields.contains(member.name) {
           if member.name == "resources", member.value.object?.isEmpty == true { continue }
@@ -61,13 +62,15 @@ extension Validator {
       guard let current = byName[container.name]?.first else {
         forbidden(
           "ephemeralContainers",
-          "existing ephemeral containers \(GoStringFormatting.quoted(container.name)) may not be removed\n")
+          "existing ephemeral containers \(GoStringFormatting.quoted(container.name)) may not be removed\n"
+        )
         continue
       }
       if current != container {
         forbidden(
           "ephemeralContainers",
-          "existing ephemeral containers \(GoStringFormatting.quoted(container.name)) may not be changed\n")
+          "existing ephemeral containers \(GoStringFormatting.quoted(container.name)) may not be changed\n"
+        )
       }
     }
   }

@@ -41,7 +41,8 @@ extension Validator {
     }
     guard let parsed = try? LabelSelector(json: selector?.value) else {
       return report(
-        .invalid, "selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
+        .invalid, "selector",
+        value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
         "invalid label selector")
     }
     // ValidatePodTemplateSpecForReplicaSet.
@@ -127,7 +128,8 @@ extension Validator {
       if number < 0 { invalid(field, Int64(number), "must be greater than or equal to 0") }
     case .string(let text):
       if !NameSyntax.isPercent(text) {
-        report(.invalid, field, value: GoStringFormatting.formatIntOrString(value), NameSyntax.percent)
+        report(
+          .invalid, field, value: GoStringFormatting.formatIntOrString(value), NameSyntax.percent)
       }
     }
     return value
@@ -147,7 +149,8 @@ extension Validator {
     let selector = AppsV1.Deployment(object).spec.selector
     guard selector != AppsV1.Deployment(old).spec.selector else { return }
     report(
-      .invalid, "spec.selector", value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
+      .invalid, "spec.selector",
+      value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
       "field is immutable")
   }
 

@@ -33,8 +33,10 @@ public struct AdmissionRules: Sendable {
     guard Self.isConfiguration(key.kind) else { return }
     let json = object?.json
     switch key.kind {
-    case .mutatingWebhookConfiguration: Self.replaceWebhooks(key.name, by: json, in: &mutating, true)
-    case .validatingWebhookConfiguration: Self.replaceWebhooks(key.name, by: json, in: &validating, false)
+    case .mutatingWebhookConfiguration:
+      Self.replaceWebhooks(key.name, by: json, in: &mutating, true)
+    case .validatingWebhookConfiguration:
+      Self.replaceWebhooks(key.name, by: json, in: &validating, false)
     case .validatingAdmissionPolicy: validatingPolicies.set(policy: key.name, to: json)
     case .mutatingAdmissionPolicy: mutatingPolicies.set(policy: key.name, to: json)
     case .mutatingAdmissionPolicyBinding: mutatingPolicies.set(binding: key.name, to: json)
@@ -83,9 +85,11 @@ public struct BoundPolicies: Sendable {
 
 extension Kind {
   public static let mutatingWebhookConfiguration = admissionKind("mutatingwebhookconfigurations")
-  public static let validatingWebhookConfiguration = admissionKind("validatingwebhookconfigurations")
+  public static let validatingWebhookConfiguration = admissionKind(
+    "validatingwebhookconfigurations")
   public static let mutatingAdmissionPolicy = admissionKind("mutatingadmissionpolicies")
-  public static let mutatingAdmissionPolicyBinding = admissionKind("mutatingadmissionpolicybindings")
+  public static let mutatingAdmissionPolicyBinding = admissionKind(
+    "mutatingadmissionpolicybindings")
   public static let validatingAdmissionPolicy = admissionKind("validatingadmissionpolicies")
   public static let validatingAdmissionPolicyBinding = admissionKind(
     "validatingadmissionpolicybindings")

@@ -65,7 +65,9 @@ public struct RequestFilter: Sendable {
     return matchesAnyResource ? request.resource : matchingVersion(by: rules, request, equivalents)
   }
 
-  private func matchingVersion(by rules: [Rule], _ request: AdmissionRequest, _ others: [Kind]) -> Kind? {
+  private func matchingVersion(by rules: [Rule], _ request: AdmissionRequest, _ others: [Kind])
+    -> Kind?
+  {
     if rules.contains(where: { $0.matches(request, as: request.resource) }) {
       return request.resource
     }

@@ -209,7 +209,9 @@ extension ObjectKey {
 
   /// Parses a reference to a claim. Returns nil if the name is invalid.
   public init?(claim reference: CoreV1.ObjectReference) {
-    guard let key = PodConfigSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
+    guard
+      let key = PodConfigSources.key(
+        .persistentVolumeClaim, reference.name, in: reference.namespace)
     else {
       return nil
     }

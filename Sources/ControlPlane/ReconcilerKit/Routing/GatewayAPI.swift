@@ -25,7 +25,9 @@ public enum GatewayAPI {
   }
 
   /// Returns the class of a Gateway if Keelson implements it.
-  public static func keelsonGatewayClass(of gateway: StoredObject, in view: ClusterView) -> StoredObject? {
+  public static func keelsonGatewayClass(of gateway: StoredObject, in view: ClusterView)
+    -> StoredObject?
+  {
     view.objects(gatewayClass).first {
       $0.meta.name == gateway.json["spec"]?["gatewayClassName"]?.string && isKeelsonClass($0)
     }

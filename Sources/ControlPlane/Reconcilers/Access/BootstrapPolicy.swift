@@ -22,12 +22,14 @@ public struct BootstrapPolicy: Sendable {
       switch tokens[0] {
       case "role":
         let namespace = Self.optionValue("in", of: tokens)
-        roles.append((Self.objectKey(.clusterRole, .role, tokens[1], namespace), Self.parseRole(tokens)))
+        roles.append(
+          (Self.objectKey(.clusterRole, .role, tokens[1], namespace), Self.parseRole(tokens)))
       case "bind":
         let namespace = Self.optionValue("in", of: tokens)
         bindings.append(
           (
-            Self.objectKey(.clusterRoleBinding, .roleBinding, tokens[1], namespace), Self.parseBinding(tokens)
+            Self.objectKey(.clusterRoleBinding, .roleBinding, tokens[1], namespace),
+            Self.parseBinding(tokens)
           ))
       default:
         precondition(line.first == " ", "a rule is set off")
@@ -103,7 +105,9 @@ public struct BootstrapPolicy: Sendable {
       default: [verb]
       }
     }
-    if tokens[1] == "at" { return PolicyRule(verbs: verbs.sorted(), paths: splitAtCommas(tokens[2])) }
+    if tokens[1] == "at" {
+      return PolicyRule(verbs: verbs.sorted(), paths: splitAtCommas(tokens[2]))
+    }
     precondition(tokens.count == 3 || tokens.count == 5 && tokens[3] == "=", "an unreadable rule")
     return PolicyRule(
       verbs: verbs.sorted(), groups: splitAtCommas(tokens[1]).map { $0 == "core" ? "" : $0 },

@@ -46,7 +46,9 @@ public struct BootstrapPolicyReconciler: Reconciler {
     case .everything:
       let policy = BootstrapPolicy.kubernetes
       let intents =
-        policy.roles.compactMap { Self.createOrMergeIntent($0.key, $0.object, in: view, Self.mergedRole) }
+        policy.roles.compactMap {
+          Self.createOrMergeIntent($0.key, $0.object, in: view, Self.mergedRole)
+        }
         + policy.bindings.compactMap {
           Self.createOrMergeIntent($0.key, $0.object, in: view, Self.mergedBinding)
         }

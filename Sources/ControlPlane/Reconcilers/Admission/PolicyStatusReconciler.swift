@@ -26,7 +26,9 @@ public struct PolicyStatusReconciler: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(let key) = key, let policy = view[key] else { return .nothing }
     var updated = AnyKind.Object(policy)
     guard view.syncedRevision >= policy.modRevision else {

@@ -38,7 +38,9 @@ public struct AutoscalerReconciler: Reconciler {
     return [.object(key)]
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard let autoscaler = autoscaler(at: key, in: view),
       let spec = AutoscalerSpec(autoscaler, settings)
     else {
@@ -77,7 +79,8 @@ public struct AutoscalerReconciler: Reconciler {
     request.paths = spec.metrics.compactMap {
       CustomMetric($0, of: target.usageRequest, in: view)?.path
     }
-    guard let usage = decision.needsUsage ? recentUsage(for: request, context) : .measured([]) else {
+    guard let usage = decision.needsUsage ? recentUsage(for: request, context) : .measured([])
+    else {
       return .requestingUsage(request)
     }
     let steps = decision.planScalingSteps(by: usage, in: view)
@@ -117,7 +120,9 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Returns the usage response if it is recent and matches the request.
-  private func recentUsage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
+  private func recentUsage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse
+    .Outcome?
+  {
     guard let response = context.usage, response.request == request,
       response.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }

@@ -54,7 +54,8 @@ struct AutoscalerReport {
     // The scaling step comes last, because a failed plan discards its update of the scaling
     // history, which must include every change that was committed.
     return warningEventSteps(in: view) + [
-      Step([target.scaleIntent(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
+      Step(
+        [target.scaleIntent(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
     ]
   }
 

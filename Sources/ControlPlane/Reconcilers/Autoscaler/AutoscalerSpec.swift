@@ -54,7 +54,9 @@ struct ScalingRules {
 
   /// Returns how many replicas the policies allow to be added or removed now. `replicasAgo` returns
   /// the replica count a given duration ago.
-  func allowedReplicaChange(_ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64)
+  func allowedReplicaChange(
+    _ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64
+  )
     -> Int64
   {
     let allowedChanges = policies.map { policy in

@@ -49,7 +49,8 @@ struct CustomMetric {
       "FailedGet\(spec.type)Metric", "unable to get metric \(identifier.name): \(cause)")
   }
 
-  func milliValues(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128] {
+  func milliValues(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128]
+  {
     do throws(MetricSource.Failure) {
       return try source.get().milliValues(in: outcome)
     } catch {

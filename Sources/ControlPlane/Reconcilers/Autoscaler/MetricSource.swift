@@ -90,14 +90,19 @@ struct MetricSource {
       let isValid =
         name.first?.isNumber == false
         && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_:".contains($0)) }
-      guard isValid else { throw Failure(text: "\(GoStringFormatting.quoted(name)) is not a Prometheus name") }
+      guard isValid else {
+        throw Failure(text: "\(GoStringFormatting.quoted(name)) is not a Prometheus name")
+      }
       return name
     }
-    func labelMatcher(_ name: String, _ relation: String, _ values: [String]) throws(Failure) -> String {
+    func labelMatcher(_ name: String, _ relation: String, _ values: [String]) throws(Failure)
+      -> String
+    {
       let patterns = values.map {
         $0.map { $0.isASCII && !$0.isLetter && !$0.isNumber ? "\\\($0)" : "\($0)" }.joined()
       }
-      return try validatedIdentifier(name) + relation + GoStringFormatting.quoted(patterns.joined(separator: "|"))
+      return try validatedIdentifier(name) + relation
+        + GoStringFormatting.quoted(patterns.joined(separator: "|"))
     }
     var (matchers, grouping) = ([try labelMatcher("namespace", "=~", [namespace])], "")
     switch subject {
@@ -115,7 +120,9 @@ struct MetricSource {
       let isEqual = term.operator == "In" || term.operator == "DoesNotExist"
       matchers.append(try labelMatcher(term.key, isEqual ? "=~" : "!~", term.values))
     }
-    let (name, labels) = (try validatedIdentifier(metric.name), "{" + matchers.joined(separator: ",") + "}")
+    let (name, labels) = (
+      try validatedIdentifier(metric.name), "{" + matchers.joined(separator: ",") + "}"
+    )
     return "sum\(grouping)(\(name)\(labels) or rate(\(name)_total\(labels)[2m]))"
   }
 

@@ -73,7 +73,8 @@ struct ReplicaCalculator {
   func proposeReplicas(for metric: ResourceMetric) throws(AutoscalerFailure) -> ReplicaProposal {
     let groups = try podGroups(for: metric)
     guard groups.ready.pods > 0 else {
-      throw metric.makeFetchFailure("did not receive metrics for targeted pods (pods might be unready)")
+      throw metric.makeFetchFailure(
+        "did not receive metrics for targeted pods (pods might be unready)")
     }
     if case .utilization = metric.target, groups.ready.requested == 0 {
       throw metric.makeFetchFailure("no metrics returned matched known pods")
@@ -117,7 +118,8 @@ struct ReplicaCalculator {
         ? current : Int64(Int32(clamping: max(0, (total * factor + targetValue - 1) / targetValue)))
       level = Int64((total + share - 1) / share)
     }
-    return ReplicaProposal(replicas: replicas, title: metric.title, status: metric.metricStatus(milli: level))
+    return ReplicaProposal(
+      replicas: replicas, title: metric.title, status: metric.metricStatus(milli: level))
   }
 
   private func desiredReplicas(_ groups: PodsByState, for target: ResourceMetric.Target) -> Int64 {
@@ -146,7 +148,9 @@ struct ReplicaCalculator {
     var podGroups = PodsByState()
     for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
       var load = UsageTotals(pods: 1)
-      if case .utilization = metric.target { load.requested = try metric.totalResourceRequest(of: pod) }
+      if case .utilization = metric.target {
+        load.requested = try metric.totalResourceRequest(of: pod)
+      }
       if pod.pod?.phase == .pending {
         podGroups.unready.add(load)
       } else if let usage = measured[pod.meta.uid], let amount = metric.resourceUsage(of: usage) {

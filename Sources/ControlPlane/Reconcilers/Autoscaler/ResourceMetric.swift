@@ -87,7 +87,8 @@ struct ResourceMetric {
       throw makeFetchFailure("container \(container) not found in Pod \(pod.meta.name)")
     }
     if let name = counted.first(where: { request($0.resources) == nil })?.name {
-      throw makeFetchFailure("missing request for \(resource) in container \(name) of Pod \(pod.meta.name)")
+      throw makeFetchFailure(
+        "missing request for \(resource) in container \(name) of Pod \(pod.meta.name)")
     }
     return counted.map(\.resources).compactMap(request).reduce(0, +)
   }

@@ -52,9 +52,12 @@ struct ScalingDecision {
   }
 
   /// Returns the desired size, or nil if the metrics allow no decision.
-  private mutating func desiredSize(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
+  private mutating func desiredSize(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size?
+  {
     let pods = target.pods(in: view)
-    guard checkSingleAutoscaler(among: target.selectingAutoscalers(of: pods, in: view)) else { return nil }
+    guard checkSingleAutoscaler(among: target.selectingAutoscalers(of: pods, in: view)) else {
+      return nil
+    }
     let calculator = ReplicaCalculator(
       spec: spec, settings: settings, current: current, pods: pods, usage: usage, now: report.now)
     guard let proposal = highestProposal(of: calculator, in: view) else { return nil }
@@ -124,7 +127,8 @@ struct ScalingDecision {
   }
 
   private mutating func applyStabilization(_ proposed: Int64) -> Int64 {
-    let replicas = history.stabilizeRecommendation(proposed, from: current, by: spec, at: report.now)
+    let replicas = history.stabilizeRecommendation(
+      proposed, from: current, by: spec, at: report.now)
     let (reason, message) =
       if replicas == proposed {
         ("ReadyForNewScale", "recommended size matches current size")

@@ -36,9 +36,11 @@ struct ScalingHistory: Sendable {
   }
 
   /// Returns the range of sizes that the scaling rate limits allow now.
-  func allowedReplicaRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<
-    Int64
-  > {
+  func allowedReplicaRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime)
+    -> ClosedRange<
+      Int64
+    >
+  {
     guard spec.hasBehavior else { return 0...max(2 * current, 4) }
     func past(_ period: Duration) -> Int64 {
       let change = changes.filter { $0.time.isWithin(period, before: now) }.map(\.by).reduce(0, +)

@@ -30,7 +30,9 @@ public struct NodeCertificateApprover: Reconciler {
       .filter { Self.awaitsApproval(SigningRequest($0.json)) }.map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     guard Self.awaitsApproval(request), let names = request.requestedNames(),
@@ -38,8 +40,12 @@ public struct NodeCertificateApprover: Reconciler {
     else { return .nothing }
     let isRenewal = CertificatesV1.CertificateSigningRequest(stored).spec.username.hasSameBytes(
       of: names.commonName)
-    let renewalGrant = isRenewal ? Self.authorizingBindingAndRole(of: "selfnodeclient", to: stored, in: view) : nil
-    guard let grant = renewalGrant ?? Self.authorizingBindingAndRole(of: "nodeclient", to: stored, in: view) else {
+    let renewalGrant =
+      isRenewal ? Self.authorizingBindingAndRole(of: "selfnodeclient", to: stored, in: view) : nil
+    guard
+      let grant = renewalGrant
+        ?? Self.authorizingBindingAndRole(of: "nodeclient", to: stored, in: view)
+    else {
       return .nothing
     }
     let name = names.commonName.removingPrefix("system:node:") ?? ""
@@ -56,7 +62,9 @@ public struct NodeCertificateApprover: Reconciler {
       message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
     // The view may still contain a permission that has been revoked.
     let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
-    return ReconcilePlan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
+    return ReconcilePlan([
+      Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)
+    ])
   }
 
   private static func awaitsApproval(_ request: SigningRequest) -> Bool {

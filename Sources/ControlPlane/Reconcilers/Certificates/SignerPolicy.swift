@@ -37,7 +37,8 @@ enum SignerPolicy {
       ? "\(names.commonName) is reserved for the API servers" : nil
   }
 
-  private static func violation(forNode names: CertificateRequestNames, isServing: Bool) -> String? {
+  private static func violation(forNode names: CertificateRequestNames, isServing: Bool) -> String?
+  {
     guard names.organizations == ["system:nodes"] else {
       return "subject organization is not system:nodes"
     }
@@ -53,7 +54,8 @@ enum SignerPolicy {
 
   /// Rejects the names of other nodes, which API servers verify, and the names and addresses of the
   /// `kubernetes` Service, because pods trust this signer's CA.
-  static func violation(forServing names: CertificateRequestNames, in view: ClusterView) -> String? {
+  static func violation(forServing names: CertificateRequestNames, in view: ClusterView) -> String?
+  {
     let hosts = names.alternativeNames.filter { $0.form == .host }.map {
       $0.value.text.lowercased()
     }

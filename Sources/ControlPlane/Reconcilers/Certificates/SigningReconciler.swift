@@ -29,7 +29,9 @@ public struct SigningReconciler: Reconciler {
     SigningRequest.workKeys(of: new)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     guard request.isPending, Self.isApproved(request, context), let signer = request.signer,

@@ -22,7 +22,9 @@ public struct SigningRequestCleaner: Reconciler {
     SigningRequest.workKeys(of: new)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     let decisions = SigningRequest.Decision.allCases.compactMap {
@@ -32,6 +34,7 @@ public struct SigningRequestCleaner: Reconciler {
     let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))
     let remaining = (request.isPending ? Self.pendingLifetime : Self.completedLifetime) - age
     return remaining > .zero
-      ? ReconcilePlan(requeueAfter: remaining) : ReconcilePlan([Step([.delete(stored, DeleteOptions())])])
+      ? ReconcilePlan(requeueAfter: remaining)
+      : ReconcilePlan([Step([.delete(stored, DeleteOptions())])])
   }
 }

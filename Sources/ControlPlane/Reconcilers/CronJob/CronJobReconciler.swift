@@ -47,7 +47,9 @@ public struct CronJobReconciler: WorkloadController {
     _ cronJob: StoredObject, _ history: CronJobHistory, in view: ClusterView, context: PlanContext
   ) -> ReconcilePlan {
     guard BatchV1.CronJob(cronJob).spec.suspend != true else { return .nothing }
-    if let step = resetFutureScheduleTimeStep(of: cronJob, now: context.now) { return ReconcilePlan([step]) }
+    if let step = resetFutureScheduleTimeStep(of: cronJob, now: context.now) {
+      return ReconcilePlan([step])
+    }
     do throws(CronTimetable.InvalidSchedule) {
       let timetable = try CronTimetable(of: cronJob, now: context.now)
       guard timetable.due != nil || timetable.next != nil else {
@@ -67,7 +69,8 @@ public struct CronJobReconciler: WorkloadController {
 
   /// Returns the step that resets the last schedule time, if a wrong clock has set it to the
   /// future.
-  private static func resetFutureScheduleTimeStep(of cronJob: StoredObject, now: WallTime) -> Step? {
+  private static func resetFutureScheduleTimeStep(of cronJob: StoredObject, now: WallTime) -> Step?
+  {
     var reset = BatchV1.CronJob(cronJob)
     guard let last = reset.status.lastScheduleTime ?? cronJob.meta.creationTime,
       last > now.adding(seconds: clockSkewSecondsMax)
@@ -83,7 +86,8 @@ public struct CronJobReconciler: WorkloadController {
 
   /// Returns the steps that start the due Job, if the concurrency policy allows it.
   private static func startJobSteps(
-    _ timetable: CronTimetable, _ history: CronJobHistory, in view: ClusterView, context: PlanContext
+    _ timetable: CronTimetable, _ history: CronJobHistory, in view: ClusterView,
+    context: PlanContext
   ) -> [Step] {
     guard let due = timetable.due else { return [] }
     let cronJob = history.cronJob

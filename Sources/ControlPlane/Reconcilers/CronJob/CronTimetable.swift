@@ -42,7 +42,8 @@ struct CronTimetable {
     return starts.prefix(Self.missedStartsMax).allSatisfy { $0 < due }
   }
 
-  private static func parseSchedule(of spec: BatchV1.CronJobSpec) throws(InvalidSchedule) -> CronSchedule
+  private static func parseSchedule(of spec: BatchV1.CronJobSpec) throws(InvalidSchedule)
+    -> CronSchedule
   {
     let name = spec.timeZone ?? "UTC"
     guard let zone = TimeZoneRules.named(name) else {

@@ -15,7 +15,8 @@ struct ConfigurationCopy {
   static let versionAnnotation = "keelson.dev/copy-version"
 
   /// Returns a Deployment's copies, sorted by version.
-  static func ownedCopies(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
+  static func ownedCopies(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy]
+  {
     let copies = ConfigurationPins.kinds.flatMap { kind in
       ControllerRefManager.controlledObjects(kind, by: deployment, in: view).compactMap {
         object -> Self? in

@@ -68,7 +68,8 @@ struct ConfigurationPins: Equatable {
   }
 
   /// Returns the template with each source replaced by its pinned copy.
-  static func substitutingPinnedCopies(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec {
+  static func substitutingPinnedCopies(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec
+  {
     let copies = ConfigurationPins(of: template).copies
     return copies.isEmpty ? template : renamingSources(template) { copies[$0] }
   }
@@ -79,11 +80,15 @@ struct ConfigurationPins: Equatable {
     template.metadata.annotations[Self.annotation] = text.isEmpty ? nil : text
   }
 
-  private static func renamingSources(_ template: CoreV1.PodTemplateSpec, by name: (SourceReference) -> String?)
+  private static func renamingSources(
+    _ template: CoreV1.PodTemplateSpec, by name: (SourceReference) -> String?
+  )
     -> CoreV1.PodTemplateSpec
   {
     let spec = referenceFields.reduce(template.spec.value) { spec, field in
-      replacingStrings(field.path[...], in: spec) { name(SourceReference(kind: field.kind, name: $0)) }
+      replacingStrings(field.path[...], in: spec) {
+        name(SourceReference(kind: field.kind, name: $0))
+      }
     }
     var renamed = template
     renamed.spec = CoreV1.PodSpec(value: spec)
@@ -97,7 +102,9 @@ struct ConfigurationPins: Equatable {
     guard let field = path.first else {
       return value.string.flatMap(text).map(JSONValue.string) ?? value
     }
-    if let list = value.array { return .array(list.map { replacingStrings(path, in: $0, by: text) }) }
+    if let list = value.array {
+      return .array(list.map { replacingStrings(path, in: $0, by: text) })
+    }
     guard var object = value.object, let member = object[field] else { return value }
     object[field] = replacingStrings(path.dropFirst(), in: member, by: text)
     return .object(object)

@@ -108,12 +108,15 @@ public struct DeploymentReconciler: WorkloadController {
     guard rollout.newSetIndex == nil, case .forbidden(.replicaSet, let name, _) = rejection,
       let condition = rollout.creationFailureCondition(of: name, rejection)
     else { return .nothing }
-    return ReconcilePlan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
+    return ReconcilePlan(
+      [rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
   }
 
   /// Plans the writes for the rollout options. They may change the template, so they precede the
   /// creation of its ReplicaSet.
-  private static func planRolloutOptions(_ rollout: DeploymentRollout, _ random: inout PRNG) -> ReconcilePlan? {
+  private static func planRolloutOptions(_ rollout: DeploymentRollout, _ random: inout PRNG)
+    -> ReconcilePlan?
+  {
     // A source that was written just before the Deployment belongs to the same revision.
     let written = rollout.deployment.modRevision
     if rollout.spec.options.rollsOnChange, !rollout.isObserved,
@@ -136,10 +139,12 @@ public struct DeploymentReconciler: WorkloadController {
     if rollout.usesReplicaOverride {
       let lacksSet = rollout.newSetIndex == nil && !rollout.spec.isPaused
       return lacksSet
-        ? planReplicaSetCreation(rollout) : planWithStatusUpdate(rollout, rollout.replicaOverrideSteps(), .replicaOverride)
+        ? planReplicaSetCreation(rollout)
+        : planWithStatusUpdate(rollout, rollout.replicaOverrideSteps(), .replicaOverride)
     }
     if let condition = rollout.pauseCondition {
-      return ReconcilePlan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
+      return ReconcilePlan(
+        [rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
     }
     if rollout.spec.isPaused {
       return planWithStatusUpdate(rollout, rollout.scalingSteps() + rollout.cleanupSteps(), .counts)
@@ -153,7 +158,8 @@ public struct DeploymentReconciler: WorkloadController {
     let mayCreate = rollout.spec.isRolling || steps.isEmpty && !rollout.oldPodsRemain
     if rollout.newSetIndex == nil && mayCreate { return planReplicaSetCreation(rollout) }
     if rollout.isComplete { steps += rollout.cleanupSteps() }
-    return planWithStatusUpdate(rollout, steps, .rollout, condition: rollout.foundReplicaSetCondition)
+    return planWithStatusUpdate(
+      rollout, steps, .rollout, condition: rollout.foundReplicaSetCondition)
   }
 
   private static func planReplicaSetCreation(_ rollout: DeploymentRollout) -> ReconcilePlan {
@@ -184,8 +190,11 @@ public struct DeploymentReconciler: WorkloadController {
 }
 
 extension DeploymentRollout {
-  fileprivate func makePlan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?)) -> ReconcilePlan {
-    var plan = ReconcilePlan(steps + [report.step].compactMap { $0 }, requeueAfter: report.lookAgain)
+  fileprivate func makePlan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?))
+    -> ReconcilePlan
+  {
+    var plan = ReconcilePlan(
+      steps + [report.step].compactMap { $0 }, requeueAfter: report.lookAgain)
     plan.awaitedRevision = awaitedRevision
     return plan
   }

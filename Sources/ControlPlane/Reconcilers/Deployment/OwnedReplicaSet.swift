@@ -89,7 +89,8 @@ enum DeploymentAnnotation {
   /// The Deployment annotations that are not copied to its ReplicaSets.
   static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
-    RestartOnChangeReconciler.digestsAnnotation, ReplicaOverride.annotation, DeletionProtection.annotation,
+    RestartOnChangeReconciler.digestsAnnotation, ReplicaOverride.annotation,
+    DeletionProtection.annotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]

@@ -24,7 +24,8 @@ struct ResourceClaim {
         message:
           "no ResourceClaim has been created from the template \"\(entry.template ?? "")\" yet")
     }
-    guard let object = PodConfigSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
+    guard
+      let object = PodConfigSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
     else {
       throw UnschedulableError(message: "resourceclaim \"\(name)\" not found")
     }

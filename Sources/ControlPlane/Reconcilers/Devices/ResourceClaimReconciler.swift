@@ -12,7 +12,9 @@ public struct ResourceClaimReconciler: Reconciler {
   public let name = "resource-claim"
   public let eventSource = "resource_claim"
   public let electsLeader = true
-  public let collections: [KeyCollection] = .collections([.event, .pod, .resourceClaim, .resourceClaimTemplate])
+  public let collections: [KeyCollection] = .collections([
+    .event, .pod, .resourceClaim, .resourceClaimTemplate,
+  ])
 
   public init() {}
 
@@ -31,7 +33,9 @@ public struct ResourceClaimReconciler: Reconciler {
     return keys.map(WorkKey.key)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(.object(let key)) = key, let object = view[key] else { return .nothing }
     // Each collection has its own watch, so an absent object may just not have arrived yet.
     guard view.syncedRevision >= object.modRevision else {
@@ -51,8 +55,9 @@ public struct ResourceClaimReconciler: Reconciler {
     return Self.planFailureEvent(of: pod, rejection.message, in: view)
   }
 
-  private static func planFailureEvent(of pod: StoredObject, _ message: String, in view: ClusterView) -> ReconcilePlan
-  {
+  private static func planFailureEvent(
+    of pod: StoredObject, _ message: String, in view: ClusterView
+  ) -> ReconcilePlan {
     .recording([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
   }
 
@@ -66,7 +71,9 @@ public struct ResourceClaimReconciler: Reconciler {
   {
     guard let info = pod.pod, !info.isTerminal, !pod.meta.isBeingDeleted else { return .nothing }
     for entry in info.resourceClaims {
-      let key = entry.claim.flatMap { PodConfigSources.key(.resourceClaim, $0, in: pod.meta.namespace) }
+      let key = entry.claim.flatMap {
+        PodConfigSources.key(.resourceClaim, $0, in: pod.meta.namespace)
+      }
       if let claim = key.flatMap({ view[$0] }).map(ResourceClaim.init) {
         // A pod that was created with a nodeName never reaches the scheduler.
         guard !info.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
@@ -78,8 +85,9 @@ public struct ResourceClaimReconciler: Reconciler {
         continue
       }
       guard
-        let template = PodConfigSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace).flatMap(
-          { view[$0] })
+        let template = PodConfigSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace)
+          .flatMap(
+            { view[$0] })
       else {
         return planFailureEvent(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
       }

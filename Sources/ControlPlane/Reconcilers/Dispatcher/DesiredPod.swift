@@ -103,7 +103,8 @@ struct DesiredPod {
   }
 
   private mutating func nodeLabels() -> JSONValue? {
-    guard pod.pod?.requirements.hasNodeConstraints == true, let object = readAndGuardObject(node) else {
+    guard pod.pod?.requirements.hasNodeConstraints == true, let object = readAndGuardObject(node)
+    else {
       return nil
     }
     return ["labels": AnyKind.Object(object).metadata.labels.value]
@@ -119,7 +120,9 @@ struct DesiredPod {
   /// Returns the Pod Security level that the pod's namespace enforces. The node must check it too,
   /// because admission cannot know whether the node runs every pod as a host process.
   private mutating func podSecurityLevel() -> JSONValue? {
-    readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(in: view).map(
+    readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(
+      in: view
+    ).map(
       JSONValue.string)
   }
 
@@ -239,7 +242,8 @@ struct DesiredPod {
     else { return problemEntry("not found") }
     if claim.meta.isBeingDeleted { return problemEntry("is being deleted") }
     if let reason = claim.ownershipError(forPod: pod) { return ["problem": .string(reason)] }
-    guard !claim.volumeName.isEmpty, let volume = PersistentVolume(readAndGuardObject(claim.volumeKey)),
+    guard !claim.volumeName.isEmpty,
+      let volume = PersistentVolume(readAndGuardObject(claim.volumeKey)),
       volume.isReserved(for: claim)
     else { return problemEntry("is not bound; run 'kubectl describe pvc' for the reason") }
     if volume.spec.nodeAffinity != nil,

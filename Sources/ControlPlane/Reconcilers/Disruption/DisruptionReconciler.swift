@@ -20,7 +20,8 @@ public struct DisruptionReconciler: Reconciler {
   /// Custom workloads are watched if `kinds` includes CRDs.
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
-    collections = .collections([.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
+    collections = .collections(
+      [.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
   }
 
   // MARK: - Watched changes
@@ -62,7 +63,9 @@ public struct DisruptionReconciler: Reconciler {
 
   // MARK: - Planning
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(.object(let key)) = key, key.kind == .podDisruptionBudget,
       let stored = view[key]
     else { return .nothing }
@@ -91,7 +94,8 @@ public struct DisruptionReconciler: Reconciler {
         message: "Failed to calculate the number of expected pods: \(error.message)")
     }
     let isChanged = budget.status != PolicyV1.PodDisruptionBudget(stored).status
-    return ReconcilePlan(isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
+    return ReconcilePlan(
+      isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
   }
 
   /// Removes the entries of `disruptedPods` whose deletion has happened or timed out. Returns the
@@ -131,7 +135,8 @@ public struct DisruptionReconciler: Reconciler {
     budget.status.currentHealthy = Int64(healthy)
     budget.status.desiredHealthy = counts.desired
     budget.status.expectedPods = counts.expected
-    budget.setAllowedDisruptions(counts.expected > 0 ? max(0, Int64(healthy) - counts.desired) : 0, at: context.now)
+    budget.setAllowedDisruptions(
+      counts.expected > 0 ? max(0, Int64(healthy) - counts.desired) : 0, at: context.now)
   }
 
   private static func statusEvent(

@@ -63,7 +63,9 @@ public struct DrainReconciler: Reconciler {
 
   // MARK: - Planning
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(let drainKey) = key, case .drain(let uid) = drainKey else { return .nothing }
     let cleanup = view[drainKey].map { [WriteIntent.remove($0)] } ?? []
     guard let pod = view.object(uid: uid), let node = pod.pod?.node,
@@ -81,12 +83,16 @@ public struct DrainReconciler: Reconciler {
       guard drain.awaitsAcknowledgements else { return .nothing }
     }
     guard drain.isRecorded else { return .nothing }
-    return ReconcilePlan([Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
+    return ReconcilePlan([
+      Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])
+    ])
   }
 
   /// Returns the desired pod that lets the node proceed, or nil if the node is not waiting for
   /// proxies.
-  private static func desiredPodAfterDrain(_ desired: StoredObject, of pod: StoredObject) -> JSONObject? {
+  private static func desiredPodAfterDrain(_ desired: StoredObject, of pod: StoredObject)
+    -> JSONObject?
+  {
     var released = desired.json.without(PodDrain.delayField)
     if pod.isBeingTerminatedByNode, desired.json[PodDrain.drainedField] == nil {
       released[PodDrain.drainedField] = true

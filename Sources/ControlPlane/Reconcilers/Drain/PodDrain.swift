@@ -27,7 +27,8 @@ struct PodDrain {
   }
 
   var isProxied: Bool {
-    !view.firstMembers(1, of: .proxyReports, where: reportingNodeExists).isEmpty && !serviceAddresses.isEmpty
+    !view.firstMembers(1, of: .proxyReports, where: reportingNodeExists).isEmpty
+      && !serviceAddresses.isEmpty
   }
 
   var awaitsAcknowledgements: Bool { view.count(of: .node) <= Self.acknowledgingNodesMax }

@@ -42,7 +42,8 @@ public struct EndpointSliceReconciler: Reconciler {
       }
       var keys: [WorkKey] = []
       for pod in view.pods(onNode: key.name) {
-        for key in ServicePods.affectedServiceKeys(ofPod: nil, pod, in: view) where !keys.contains(key) {
+        for key in ServicePods.affectedServiceKeys(ofPod: nil, pod, in: view)
+        where !keys.contains(key) {
           keys.append(key)
         }
       }

@@ -32,7 +32,9 @@ public struct EndpointsMirror: Reconciler {
     return names.map { .object(ObjectKey(.endpoints, namespace: key.namespace, name: $0)) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(.object(let key)) = key, let endpoints = view[key],
       !endpoints.meta.isBeingDeleted
     else { return .nothing }
@@ -54,8 +56,10 @@ public struct EndpointsMirror: Reconciler {
       let labels = CoreV1.Endpoints(endpoints).metadata.labels
       let owner = EndpointSlicePacker.SliceOwner(
         object: endpoints, key: key, labels: labels, manager: Self.manager)
-      steps += EndpointSlicePacker(owner, family: family, slices: Array(slices), desired: desiredEndpoints)
-        .sliceWriteSteps(random: &context.random)
+      steps += EndpointSlicePacker(
+        owner, family: family, slices: Array(slices), desired: desiredEndpoints
+      )
+      .sliceWriteSteps(random: &context.random)
     }
     return ReconcilePlan(steps)
   }

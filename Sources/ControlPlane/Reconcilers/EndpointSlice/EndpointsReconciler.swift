@@ -77,7 +77,9 @@ public struct EndpointsReconciler: Reconciler {
   ) -> (subsets: [CoreV1.EndpointSubset], isCut: Bool) {
     var groups: [EndpointPorts: AddressesByReadiness] = [:]
     var count = 0
-    let all = pods.backingPods(in: view).filter { pods.publishesNotReady || !$0.meta.isBeingDeleted }
+    let all = pods.backingPods(in: view).filter {
+      pods.publishesNotReady || !$0.meta.isBeingDeleted
+    }
     for pod in all where count < addressesMax {
       guard let family = pods.families.first,
         let address = ServicePods.address(of: pod, family)

@@ -45,7 +45,9 @@ struct ServicePods {
   func trafficGroupsByPodUID(in view: ClusterView) -> [String: String] {
     let text = service.meta.annotations[TrafficWeights.annotation]
     guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }
-    return backingPods(in: view).reduce(into: [:]) { $0[$1.meta.uid] = $1.meta.labels[weights.label] }
+    return backingPods(in: view).reduce(into: [:]) {
+      $0[$1.meta.uid] = $1.meta.labels[weights.label]
+    }
   }
 
   static func addresses(of pod: StoredObject) -> [String] {

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 
 /// Simulates the node agents in a forecast: they stop pods, create volumes, and start every new pod
-/// that passes the `StartCheck`.
+/// that passes the `PodStartCheck`.
 struct SimulatedNodeAgents {
   /// The state before the forecast. The readiness of its pods does not change.
   let initial: ClusterView
@@ -29,7 +29,9 @@ struct SimulatedNodeAgents {
     }
   }
 
-  private mutating func responseIntent(for object: StoredObject, in view: ClusterView, now: WallTime)
+  private mutating func responseIntent(
+    for object: StoredObject, in view: ClusterView, now: WallTime
+  )
     -> WriteIntent?
   {
     if case .desiredVolume(let node, let name) = object.key {

@@ -20,7 +20,9 @@ public struct WorkloadForecast: Sendable {
     -> [WorkloadForecast]
   {
     var workloads: [ObjectKey: WorkloadForecast] = [:]
-    func updateWorkloadForecast(_ pod: StoredObject, in view: ClusterView, _ body: (inout Self) -> Void) {
+    func updateWorkloadForecast(
+      _ pod: StoredObject, in view: ClusterView, _ body: (inout Self) -> Void
+    ) {
       if let key = view.topLevelOwnerKey(of: pod) { body(&workloads[key, default: Self(key: key)]) }
     }
     for pod in initial.objects(.pod) where !pod.meta.isBeingDeleted && final[pod.key] !== pod {
@@ -46,7 +48,9 @@ public struct WorkloadForecast: Sendable {
     CoreV1.Pod(pod).spec.containers.map(\.image)
   }
 
-  private mutating func addPendingPod(_ pod: StoredObject, in view: ClusterView, _ check: PodStartCheck) {
+  private mutating func addPendingPod(
+    _ pod: StoredObject, in view: ClusterView, _ check: PodStartCheck
+  ) {
     let node = pod.pod?.node ?? ""
     guard node.isEmpty else {
       let reason = check.startFailureReason(for: pod, in: view) ?? "node \(node) is not ready"

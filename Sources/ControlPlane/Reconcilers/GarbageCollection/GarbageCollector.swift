@@ -106,11 +106,14 @@ public struct GarbageCollector: Reconciler {
   }
 
   /// Removes the owner's references from its dependents, and then the owner's finalizer.
-  private static func planOrphaningDependents(_ owner: StoredObject, in view: ClusterView) -> ReconcilePlan {
+  private static func planOrphaningDependents(_ owner: StoredObject, in view: ClusterView)
+    -> ReconcilePlan
+  {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
       let steps = dependents.prefix(dependentsPerPlanMax).map { dependent in
-        Step([.update(from: dependent, to: dependent.json.removingReference(owner: owner.meta.uid))])
+        Step([.update(from: dependent, to: dependent.json.removingReference(owner: owner.meta.uid))]
+        )
       }
       return ReconcilePlan(steps, order: .independent)
     }
@@ -119,7 +122,8 @@ public struct GarbageCollector: Reconciler {
 
   /// Removes the foreground finalizer once no dependent blocks the owner. The dependents are
   /// deleted under their own keys.
-  private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView) -> ReconcilePlan
+  private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView)
+    -> ReconcilePlan
   {
     let uid = owner.meta.uid
     let isBlocked = view.dependents(of: uid).contains { dependent in

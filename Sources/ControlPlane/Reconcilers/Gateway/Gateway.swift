@@ -37,7 +37,9 @@ struct Gateway {
     }
     let all = listeners
     for index in all.indices {
-      for other in all.indices where other != index { listeners[index].recordConflict(with: all[other]) }
+      for other in all.indices where other != index {
+        listeners[index].recordConflict(with: all[other])
+      }
       listeners[index].rejection = all[index].rejection ?? problem
     }
   }

@@ -43,7 +43,8 @@ struct GatewayListener {
     }
     guard endpoint.usesTLS else { return }
     do { try validate(tls: json["tls"], reservations) } catch { rejection = error }
-    do { certificate = try resolveCertificate(json["tls"]?["certificateRefs"]?[0], in: view) } catch {
+    do { certificate = try resolveCertificate(json["tls"]?["certificateRefs"]?[0], in: view) } catch
+    {
       unresolved = error
     }
   }
@@ -59,10 +60,12 @@ struct GatewayListener {
     }
   }
 
-  private func resolveCertificate(_ reference: JSONValue?, in view: ClusterView) throws(GatewayProblem)
+  private func resolveCertificate(_ reference: JSONValue?, in view: ClusterView)
+    throws(GatewayProblem)
     -> IngressRecord.Certificate
   {
-    guard let reference, let key = GatewayAPI.referencedKey(reference, of: .secret, from: namespace) else {
+    guard let reference, let key = GatewayAPI.referencedKey(reference, of: .secret, from: namespace)
+    else {
       throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret")
     }
     guard GatewayAPI.isReferencePermitted(key, from: GatewayAPI.gateway, in: namespace, view) else {

@@ -40,7 +40,9 @@ struct GatewayPlan {
     }
     for route in view.members(of: .ingresses(referencing: key)) {
       let attached = (route.json["spec"]?["parentRefs"]?.array ?? [])
-        .filter { GatewayAPI.referencedKey($0, of: GatewayAPI.gateway, from: route.meta.namespace) == key }
+        .filter {
+          GatewayAPI.referencedKey($0, of: GatewayAPI.gateway, from: route.meta.namespace) == key
+        }
         .flatMap { (try? gateway.attachedListeners(for: route, parent: $0, in: view)) ?? [] }
       for name in Set(attached.map(\.name)) { attachedRoutes[name, default: 0] += 1 }
     }
@@ -71,7 +73,8 @@ struct GatewayPlan {
     return [
       "addresses": .array(
         nodes.addresses.prefix(16).map { ["type": "IPAddress", "value": .string($0)] }),
-      "conditions": [accepted, programmed].statusJSON(replacing: previous, of: gateway.object, at: now),
+      "conditions": [accepted, programmed].statusJSON(
+        replacing: previous, of: gateway.object, at: now),
       "listeners": .array(
         listeners.map { status(of: $0, among: previous?["listeners"]?.array ?? [], at: now) }),
     ]

@@ -23,7 +23,9 @@ struct GatewayProblem: Error {
   }
 
   /// Throws for the first unknown field, because ignoring it might bypass an access restriction.
-  static func validateFields(_ value: JSONValue?, _ path: String, hasOnly known: [String]) throws(Self) {
+  static func validateFields(_ value: JSONValue?, _ path: String, hasOnly known: [String])
+    throws(Self)
+  {
     let other = value?.object?.members.first {
       !known.contains($0.name) && $0.value != [:] && $0.value != []
     }
@@ -41,7 +43,8 @@ extension Condition {
 
 extension [Condition] {
   /// Returns the conditions as JSON, with the transition times of the unchanged `previous` ones.
-  func statusJSON(replacing previous: JSONValue?, of object: StoredObject, at now: WallTime) -> JSONValue
+  func statusJSON(replacing previous: JSONValue?, of object: StoredObject, at now: WallTime)
+    -> JSONValue
   {
     let old = (previous?["conditions"]?.array ?? []).compactMap(\.object).map { Condition($0) }
     return .array(

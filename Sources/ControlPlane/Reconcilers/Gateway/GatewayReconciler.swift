@@ -21,7 +21,9 @@ public struct GatewayReconciler: Reconciler {
     -> [WorkKey]
   {
     var all: [WorkKey] { Self.kinds.flatMap { view.objects($0) }.map { .key($0.key) } }
-    var dependents: [WorkKey] { NodeIngressRecords.ownerKeys(of: Self.kinds, affectedBy: old, new, in: view) }
+    var dependents: [WorkKey] {
+      NodeIngressRecords.ownerKeys(of: Self.kinds, affectedBy: old, new, in: view)
+    }
     guard let key = (new ?? old)?.objectKey else { return dependents }
     if key.kind == .namespace, old?.meta.labels != new?.meta.labels { return all }
     // Requeue everything: a certificate can make a listener available to routes, and routes do not
@@ -38,12 +40,16 @@ public struct GatewayReconciler: Reconciler {
     return ([key] + parents).map(WorkKey.object) + dependents
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(.object(let key)) = key else { return .nothing }
     // Wait for the first complete list, because after a restart the node records are listed before
     // the custom objects.
     guard view.syncedRevision > 0 else { return .waiting(for: 1) }
-    if key.kind == GatewayAPI.gatewayClass, let object = view[key], GatewayAPI.isKeelsonClass(object) {
+    if key.kind == GatewayAPI.gatewayClass, let object = view[key],
+      GatewayAPI.isKeelsonClass(object)
+    {
       let accepted = Condition(
         "Accepted", unless: Gateway.parametersProblem(withParametersOf: object.json["spec"]))
       let conditions = [accepted].statusJSON(
@@ -54,12 +60,15 @@ public struct GatewayReconciler: Reconciler {
       let gateway = Gateway(key, reservations: HostReservations(in: view), in: view)
     {
       let plan = GatewayPlan(gateway, key: key, in: view)
-      return ReconcilePlan(plan.steps + Self.statusUpdateSteps(gateway.object, status: plan.gatewayStatus(at: context.now)))
+      return ReconcilePlan(
+        plan.steps
+          + Self.statusUpdateSteps(gateway.object, status: plan.gatewayStatus(at: context.now)))
     }
     if GatewayAPI.routes.contains(key.kind), let route = view[key] {
       let plan = GatewayRoutePlan(route, key: key, in: view, at: context.now)
       let isCurrent = plan.parents == route.json["status"]?["parents"]?.array ?? []
-      let status = isCurrent ? [] : Self.statusUpdateSteps(route, status: ["parents": .array(plan.parents)])
+      let status =
+        isCurrent ? [] : Self.statusUpdateSteps(route, status: ["parents": .array(plan.parents)])
       return ReconcilePlan(NodeIngressRecords.syncSteps(plan.records, of: key, in: view) + status)
     }
     let removals = NodeIngressRecords.syncSteps([:], of: key, in: view)
@@ -69,8 +78,10 @@ public struct GatewayReconciler: Reconciler {
     let waiting = ["Accepted", "Programmed"].map {
       Condition($0, "Unknown", "Pending", "Waiting for controller")
     }
-    let conditions = waiting.statusJSON(replacing: former.json["status"], of: former, at: context.now)
-    return ReconcilePlan(Self.statusUpdateSteps(former, status: ["conditions": conditions]) + removals)
+    let conditions = waiting.statusJSON(
+      replacing: former.json["status"], of: former, at: context.now)
+    return ReconcilePlan(
+      Self.statusUpdateSteps(former, status: ["conditions": conditions]) + removals)
   }
 
   private static func statusUpdateSteps(_ object: StoredObject, status: JSONValue) -> [Step] {

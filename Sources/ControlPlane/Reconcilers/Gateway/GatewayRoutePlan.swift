@@ -24,7 +24,8 @@ struct GatewayRoutePlan {
     let previous = route.json["status"]?["parents"]?.array ?? []
     parents = previous.filter { $0["controllerName"] != controller }
     for parent in route.json["spec"]?["parentRefs"]?.array ?? [] {
-      guard let target = GatewayAPI.referencedKey(parent, of: GatewayAPI.gateway, from: key.namespace),
+      guard
+        let target = GatewayAPI.referencedKey(parent, of: GatewayAPI.gateway, from: key.namespace),
         let gateway = Gateway(target, reservations: reservations, in: view)
       else { continue }
       let old = previous.first { $0["controllerName"] == controller && $0["parentRef"] == parent }
@@ -33,14 +34,16 @@ struct GatewayRoutePlan {
       do { reported = try attachRoutes(to: gateway, through: parent) } catch { rejection = error }
       parents.append([
         "parentRef": parent, "controllerName": controller,
-        "conditions": makeConditions(rejection, reported).statusJSON(replacing: old, of: route, at: now),
+        "conditions": makeConditions(rejection, reported).statusJSON(
+          replacing: old, of: route, at: now),
       ])
     }
     // Two controllers must not keep reordering each other's entries.
     if Set(parents) == Set(previous) { parents = previous }
   }
 
-  private func makeConditions(_ rejection: GatewayProblem?, _ reported: [GatewayProblem]) -> [Condition]
+  private func makeConditions(_ rejection: GatewayProblem?, _ reported: [GatewayProblem])
+    -> [Condition]
   {
     var invalid = rules.compactMap(\.problem)
     let hasOneRoute = records.values.allSatisfy { $0.routes.count == 1 }
@@ -75,7 +78,8 @@ struct GatewayRoutePlan {
   private func resolveBackend(_ reference: JSONValue, with resolver: inout BackendResolver)
     throws(GatewayProblem) -> IngressRoute.Backend
   {
-    guard let service = GatewayAPI.referencedKey(reference, of: .service, from: key.namespace) else {
+    guard let service = GatewayAPI.referencedKey(reference, of: .service, from: key.namespace)
+    else {
       throw GatewayProblem("InvalidKind", "a backend must be a Service")
     }
     let isGRPC = key.kind == GatewayAPI.grpcRoute
@@ -95,7 +99,9 @@ struct GatewayRoutePlan {
         "service/\(service.name) has a BackendTLSPolicy, which is not supported")
     }
     let port = IntOrString.int(Int32(clamping: reference["port"]?.int64 ?? 0))
-    do { return try resolver.resolveBackend(service, port: port, scheme: isGRPC ? .h2c : nil) } catch {
+    do {
+      return try resolver.resolveBackend(service, port: port, scheme: isGRPC ? .h2c : nil)
+    } catch {
       throw GatewayProblem("BackendNotFound", error.message)
     }
   }
@@ -114,7 +120,9 @@ struct GatewayRoutePlan {
         if let conflictMessage = reservations.conflictMessage(to: host, in: namespaces) {
           throw GatewayProblem("HostReserved", conflictMessage)
         }
-        if HostScope.isPattern(host) { record.policy.scope = reservations.allowedHostScope(of: namespaces) }
+        if HostScope.isPattern(host) {
+          record.policy.scope = reservations.allowedHostScope(of: namespaces)
+        }
         var routes = rules.flatMap { $0.makeRoutes(host: host, on: listener) }
         for index in routes.indices {
           routes[index].gateway = "\(namespaces[1])/\(gateway.object.meta.name)"

@@ -16,7 +16,9 @@ struct RouteRule {
     let listed = json["matches"]?.array ?? []
     for match in listed.isEmpty ? [[:]] : listed {
       do {
-        let path = try isGRPC ? Self.pathMatch(ofMethod: match["method"]) : Self.parsePathMatch(match["path"])
+        let path =
+          try isGRPC
+          ? Self.pathMatch(ofMethod: match["method"]) : Self.parsePathMatch(match["path"])
         matches.append((path, Self.parseMatchConditions(match)))
       } catch { problem = error }
     }
@@ -51,7 +53,9 @@ struct RouteRule {
 
   // MARK: - Matches
 
-  private static func parsePathMatch(_ json: JSONValue?) throws(GatewayProblem) -> IngressRoute.Match {
+  private static func parsePathMatch(_ json: JSONValue?) throws(GatewayProblem)
+    -> IngressRoute.Match
+  {
     let value = json?["value"]?.string ?? "/"
     if json?["type"] == "RegularExpression" { return .pattern(value) }
     guard value.hasPrefix(bytes: "/") else {
@@ -112,7 +116,8 @@ struct RouteRule {
     }
   }
 
-  private mutating func addHeaderEdits(headers: JSONValue, ofResponse: Bool) throws(GatewayProblem) {
+  private mutating func addHeaderEdits(headers: JSONValue, ofResponse: Bool) throws(GatewayProblem)
+  {
     for edit in [RouteFilter.HeaderEdit.remove, .set, .add] {
       for entry in headers[edit.rawValue]?.array ?? [] {
         let (name, value) = (
@@ -128,7 +133,9 @@ struct RouteRule {
 
   private mutating func addRewrite(path: JSONValue?) throws(GatewayProblem) {
     guard let path else { return }
-    if let full = path["replaceFullPath"]?.string { return filters.append(.rewritePath(.full, full)) }
+    if let full = path["replaceFullPath"]?.string {
+      return filters.append(.rewritePath(.full, full))
+    }
     let hasOnlyPrefixes = matches.allSatisfy { if case .prefix = $0.path { true } else { false } }
     guard let prefix = path["replacePrefixMatch"]?.string, hasOnlyPrefixes else {
       throw GatewayProblem(

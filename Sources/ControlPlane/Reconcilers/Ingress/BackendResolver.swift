@@ -29,7 +29,8 @@ struct BackendResolver {
       throw makeBackendFault("is not served: \(rejectionReason)")
     }
     guard !service.isExternalName else {
-      throw makeBackendFault("has the unsupported type ExternalName; use a Service with an EndpointSlice")
+      throw makeBackendFault(
+        "has the unsupported type ExternalName; use a Service with an EndpointSlice")
     }
     guard let port = service.ports[requestedPort] else {
       throw makeBackendFault("has no TCP port \(requestedPort); it has \(service.portList)")

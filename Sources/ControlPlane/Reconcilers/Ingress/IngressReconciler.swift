@@ -45,11 +45,15 @@ public struct IngressReconciler: Reconciler {
 
   // MARK: - Planning
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     if case .key(.actualIngress(let node)) = key { return Self.cleanUpNode(node, in: view) }
     guard case .key(.object(let key)) = key, key.kind == .ingress else { return .nothing }
     let reportedFaults = context.savedState.take() as? [IngressFault] ?? []
-    guard let ingress = view[key] else { return ReconcilePlan(NodeIngressRecords.syncSteps([:], of: key, in: view)) }
+    guard let ingress = view[key] else {
+      return ReconcilePlan(NodeIngressRecords.syncSteps([:], of: key, in: view))
+    }
     let placement = IngressPlacement(ingress, in: view)
     if !placement.faults.isEmpty { context.savedState = placement.faults }
     let warnings = placement.faults.filter { !reportedFaults.contains($0) }.map {

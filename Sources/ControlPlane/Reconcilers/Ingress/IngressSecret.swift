@@ -40,7 +40,9 @@ struct IngressSecret {
   func parsePasswordHashes(isMap: Bool) throws(IngressFault) -> [String: PasswordHash] {
     func decodeBase64(_ text: String?) -> String { text.flatMap(Base64.decode)?.text ?? "" }
     let file =
-      isMap ? data.entries.map { "\($0):\(decodeBase64($1).trimmed)\n" }.joined() : decodeBase64(data["auth"])
+      isMap
+      ? data.entries.map { "\($0):\(decodeBase64($1).trimmed)\n" }.joined()
+      : decodeBase64(data["auth"])
     let lines = (file.removingPrefix("\u{FEFF}") ?? file).split(
       byte: "\n", omittingEmptySubsequences: false)
     var users: [String: PasswordHash] = [:]
@@ -54,9 +56,12 @@ struct IngressSecret {
       }
       users[fields[0]] = users[fields[0]] ?? hash
     }
-    guard !users.isEmpty else { throw makeSecretFault("must contain an htpasswd file in the key auth") }
+    guard !users.isEmpty else {
+      throw makeSecretFault("must contain an htpasswd file in the key auth")
+    }
     guard users.values.reduce(0, { $0 + $1.cost }) <= Self.passwordCostMax else {
-      throw makeSecretFault("has too many expensive password hashes; lower their cost, or use auth-url")
+      throw makeSecretFault(
+        "has too many expensive password hashes; lower their cost, or use auth-url")
     }
     return users
   }

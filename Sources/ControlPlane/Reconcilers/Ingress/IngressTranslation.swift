@@ -49,7 +49,9 @@ struct IngressTranslation {
     if nginx.redirectsWWW { addWWWRedirects(to: hosts) }
     let hasAllRules = bytes <= NodeIngressRecords.bytesMax
     if rejectionReason != nil { makeAllRoutesFail() }
-    for entry in spec.tls where bytes <= NodeIngressRecords.bytesMax { addCertificate(tls: entry, ruleHosts: hosts) }
+    for entry in spec.tls where bytes <= NodeIngressRecords.bytesMax {
+      addCertificate(tls: entry, ruleHosts: hosts)
+    }
     if bytes > NodeIngressRecords.bytesMax || isTooLarge {
       (record.certificates, faults) = ([], [])
       if rejectionReason == nil { makeAllRoutesFail() }
@@ -131,7 +133,9 @@ struct IngressTranslation {
         ObjectKey(.service, namespace: namespace, name: name),
         port: port.name.isEmpty ? .int(Int32(port.number)) : .string(port.name),
         scheme: nginx.backendScheme)
-      if record.policy.upstream != IngressPolicy.UpstreamSettings() { backend.owner = ingress.meta.name }
+      if record.policy.upstream != IngressPolicy.UpstreamSettings() {
+        backend.owner = ingress.meta.name
+      }
       var route = IngressRoute(host: host, match, to: backend)
       if [.https, .h2].contains(backend.scheme) {
         route.filters = [.tlsServerName(nginx.serverName ?? "\(name).\(namespace).svc")]

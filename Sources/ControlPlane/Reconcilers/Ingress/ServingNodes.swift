@@ -34,7 +34,8 @@ struct ServingNodes {
       if let range = IPRange(text) ?? IPAddress(text).map(IPRange.init(only:)) {
         record.policy.trustedProxies.append(range)
       } else {
-        let source = "\(Self.proxiesAnnotation) of \(view.types.withVersionedKind(ingressClass).title)"
+        let source =
+          "\(Self.proxiesAnnotation) of \(view.types.withVersionedKind(ingressClass).title)"
         addFault(
           .ignoredAnnotation, "\(source) must list the addresses or CIDRs of your load balancers")
       }
@@ -65,7 +66,9 @@ struct ServingNodes {
     return all.filter { $0.type == type }.map(\.address)
   }
 
-  private mutating func selectNodes(of ingressClass: StoredObject, for name: String, in view: ClusterView)
+  private mutating func selectNodes(
+    of ingressClass: StoredObject, for name: String, in view: ClusterView
+  )
     -> [StoredObject]
   {
     func hasRecord(_ node: StoredObject) -> Bool {
@@ -78,7 +81,8 @@ struct ServingNodes {
     } catch {
       // A typo in the selector must not stop the Ingress from being served, or send its private
       // keys to additional nodes.
-      let source = "\(IngressClasses.nodeSelector) of \(view.types.withVersionedKind(ingressClass).title)"
+      let source =
+        "\(IngressClasses.nodeSelector) of \(view.types.withVersionedKind(ingressClass).title)"
       var detail = ""
       if case .text(let reason) = error { detail = ": \(reason)" }
       addFault(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
@@ -95,7 +99,8 @@ struct ServingNodes {
     return nodes
   }
 
-  private mutating func listenerPorts(of node: StoredObject, stored: StoredObject?) -> IngressRecord.ListenPorts?
+  private mutating func listenerPorts(of node: StoredObject, stored: StoredObject?) -> IngressRecord
+    .ListenPorts?
   {
     let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.ListenPorts())"
     if let ports = IngressRecord.ListenPorts(text) { return ports }

@@ -57,8 +57,10 @@ struct JobPod {
   var attempts: IndexFailureCounts {
     let isIgnored = outcome == .failed(.ignore)
     return IndexFailureCounts(
-      counted: (Self.integerAnnotation(IndexFailureCounts.countedKey, of: object) ?? 0) + (isIgnored ? 0 : 1),
-      ignored: (Self.integerAnnotation(IndexFailureCounts.ignoredKey, of: object) ?? 0) + (isIgnored ? 1 : 0))
+      counted: (Self.integerAnnotation(IndexFailureCounts.countedKey, of: object) ?? 0)
+        + (isIgnored ? 0 : 1),
+      ignored: (Self.integerAnnotation(IndexFailureCounts.ignoredKey, of: object) ?? 0)
+        + (isIgnored ? 1 : 0))
   }
 
   var restartCount: Int64 {

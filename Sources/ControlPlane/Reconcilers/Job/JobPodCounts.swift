@@ -28,7 +28,8 @@ struct JobPodCounts {
   init(_ status: BatchV1.JobStatus, of spec: JobSpec, tracked: Set<String>) {
     func makeCounter(_ count: Int64, _ uids: [String]) -> FinishedPodCounter {
       let listed = uids.filter(tracked.contains)
-      return FinishedPodCounter(counted: max(0, count) + Int64(uids.count - listed.count), listed: listed)
+      return FinishedPodCounter(
+        counted: max(0, count) + Int64(uids.count - listed.count), listed: listed)
     }
     self.spec = spec
     let uncounted = status.uncountedTerminatedPods ?? .empty

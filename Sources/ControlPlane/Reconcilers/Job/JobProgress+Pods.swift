@@ -22,14 +22,20 @@ extension JobProgress {
     countedPods.prefix(PodControl.burst).map { pod in
       pod.isActive
         ? deleteStep(pod.object)
-        : JobTrackingFinalizer.finalizerUpdateStep(setting: false, of: pod.object, guards: [.unchanged(job)])
+        : JobTrackingFinalizer.finalizerUpdateStep(
+          setting: false, of: pod.object, guards: [.unchanged(job)])
     }
   }
 
   /// Adds the finalizer to active pods that lack it, such as adopted ones.
   func addFinalizerSteps() -> [Step] {
-    pods.filter { $0.isActive && !JobTrackingFinalizer.isTracked($0.object) }.prefix(PodControl.burst)
-      .map { JobTrackingFinalizer.finalizerUpdateStep(setting: true, of: $0.object, guards: [.unchanged(job)]) }
+    pods.filter { $0.isActive && !JobTrackingFinalizer.isTracked($0.object) }.prefix(
+      PodControl.burst
+    )
+    .map {
+      JobTrackingFinalizer.finalizerUpdateStep(
+        setting: true, of: $0.object, guards: [.unchanged(job)])
+    }
   }
 
   /// Deletes excess pods, starting with those that have made the least progress.
@@ -83,7 +89,8 @@ extension JobProgress {
     let count = min(missing, control.creationsMax)
     guard let indexCount = spec.indexCount else {
       return (
-        (0..<count).map { _ in control.createStep(spec.makePod(of: job, random: &context.random)) }, nil
+        (0..<count).map { _ in control.createStep(spec.makePod(of: job, random: &context.random)) },
+        nil
       )
     }
     let usedIndexes = counts.completedIndexes.union(counts.failedIndexes)

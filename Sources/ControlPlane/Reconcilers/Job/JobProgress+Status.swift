@@ -56,8 +56,9 @@ extension JobProgress {
     if storedVerdict == nil {
       setCondition(.init(verdict.result.interimCondition, "True", reason, message), &status)
     }
-    if pods.contains(where: { $0.isActive || $0.isTerminating || JobTrackingFinalizer.isTracked($0.object) })
-    {
+    if pods.contains(where: {
+      $0.isActive || $0.isTerminating || JobTrackingFinalizer.isTracked($0.object)
+    }) {
       return nil
     }
     setCondition(.init(verdict.result.rawValue, "True", reason, message), &status)

@@ -74,7 +74,8 @@ struct JobProgress {
     let activeIndexes = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
     var found: [Int64: JobPod] = [:]
     for pod in unlisted where pod.hasFailed {
-      guard let index = pod.index, !activeIndexes.contains(index), !counts.isIndexFinished(index) else {
+      guard let index = pod.index, !activeIndexes.contains(index), !counts.isIndexFinished(index)
+      else {
         continue
       }
       if pod.attempts.total > found[index]?.attempts.total ?? 0 { found[index] = pod }
@@ -88,7 +89,8 @@ struct JobProgress {
     let isOutOfRange = spec.indexCount != nil && pod.index == nil
     if isOutOfRange || outcome == .failed(.ignore) { return countedPods.append(pod) }
     switch (outcome, pod.index) {
-    case (.succeeded, let index?): if stored.isIndexFinished(index) { return countedPods.append(pod) }
+    case (.succeeded, let index?):
+      if stored.isIndexFinished(index) { return countedPods.append(pod) }
     case (.succeeded, nil): counts.succeeded.listed.append(pod.uid)
     case (.failed, _): counts.failed.listed.append(pod.uid)
     }

@@ -43,7 +43,9 @@ public struct JobReconciler: WorkloadController {
     return Array(view.objects(.job, in: new.meta.name))
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     if let job = owner(at: key, in: view) { return plan(for: job, in: view, context: &context) }
     context.savedState = nil
     guard case .key(.object(let key)) = key, key.kind == .pod, let pod = view[key],
@@ -52,11 +54,14 @@ public struct JobReconciler: WorkloadController {
     return ReconcilePlan([JobTrackingFinalizer.removeFinalizerStep(orphan: pod, in: view)])
   }
 
-  public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
   {
     let saved = context.savedState.take() as? JobBackoff
     guard let progress = Self.progress(of: job, in: view, now: context.now) else { return .nothing }
-    if job.meta.isBeingDeleted { return ReconcilePlan(progress.podCountUpdateStep().map { [$0] } ?? []) }
+    if job.meta.isBeingDeleted {
+      return ReconcilePlan(progress.podCountUpdateStep().map { [$0] } ?? [])
+    }
     var backoff = JobBackoff(jobUID: job.meta.uid)
     if let saved, saved.jobUID == backoff.jobUID { backoff = saved }
     backoff.recordFinishedPods(progress.unlisted, now: context.now)
@@ -101,7 +106,9 @@ public struct JobReconciler: WorkloadController {
       let progress = Self.progress(of: job, in: view, now: context.now)
     else { return .nothing }
     let warning = PodControl(of: job).rejectionEvent(rejection)
-    if let status = progress.statusStep() { return ReconcilePlan([status, Step([], event: warning)]) }
+    if let status = progress.statusStep() {
+      return ReconcilePlan([status, Step([], event: warning)])
+    }
     // Each attempt uses a new pod name, so the message alone would always look new.
     return warning.isUnrecorded(in: view, ignoringMessage: true)
       ? ReconcilePlan([Step([], event: warning)]) : .nothing

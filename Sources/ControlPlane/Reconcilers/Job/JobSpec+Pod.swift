@@ -21,18 +21,22 @@ extension JobSpec {
 
   /// Returns a pod that has its index in its name, hostname, labels and environment.
   func makePod(
-    of job: StoredObject, index: Int64, after attempts: JobPod.IndexFailureCounts, random: inout PRNG
+    of job: StoredObject, index: Int64, after attempts: JobPod.IndexFailureCounts,
+    random: inout PRNG
   ) -> CoreV1.Pod {
     let labels = [JobPod.indexKey: String(index)]
     var annotations = labels
     if backoffLimitPerIndex != nil {
       annotations[JobPod.IndexFailureCounts.countedKey] = String(attempts.counted)
-      if attempts.ignored > 0 { annotations[JobPod.IndexFailureCounts.ignoredKey] = String(attempts.ignored) }
+      if attempts.ignored > 0 {
+        annotations[JobPod.IndexFailureCounts.ignoredKey] = String(attempts.ignored)
+      }
     }
     let suffix = "-\(index)-"
     let prefix = String(job.meta.name.prefix(Self.prefixBytesMax - suffix.count)) + suffix
     var pod = template.makePod(
-      named: ObjectNames.generateName(prefix, &random), of: job, generateName: prefix, labels: labels,
+      named: ObjectNames.generateName(prefix, &random), of: job, generateName: prefix,
+      labels: labels,
       annotations: annotations)
     pod.spec.hostname = "\(job.meta.name)-\(index)"
     pod.spec.initContainers = pod.spec.initContainers.map(Self.withIndexVariable)

@@ -14,7 +14,10 @@ struct PodFailurePolicy {
 
   func action(for pod: StoredObject) -> Action {
     for (index, rule) in rules.enumerated() {
-      guard let finding = Self.exitCodeMatchMessage(of: pod, rule) ?? Self.conditionMatchMessage(of: pod, rule) else {
+      guard
+        let finding = Self.exitCodeMatchMessage(of: pod, rule)
+          ?? Self.conditionMatchMessage(of: pod, rule)
+      else {
         continue
       }
       switch rule.action {
@@ -27,7 +30,9 @@ struct PodFailurePolicy {
     return .count
   }
 
-  private static func exitCodeMatchMessage(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
+  private static func exitCodeMatchMessage(
+    of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule
+  )
     -> String?
   {
     guard let codes = rule.onExitCodes else { return nil }
@@ -42,7 +47,9 @@ struct PodFailurePolicy {
     return nil
   }
 
-  private static func conditionMatchMessage(of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule)
+  private static func conditionMatchMessage(
+    of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule
+  )
     -> String?
   {
     let patterns = rule.onPodConditions

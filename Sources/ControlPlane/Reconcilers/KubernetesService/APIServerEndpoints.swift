@@ -71,7 +71,8 @@ struct APIServerEndpoints {
       let name = index == 0 ? Self.service.name : "\(Self.service.name)-\(group.port)"
       names.insert(name)
       let key = ObjectKey(.endpointSlice, namespace: namespace, name: name)
-      steps.append(syncObjectStep(key, (Self.serviceLabel, Self.service.name), Self.sliceFields(group)))
+      steps.append(
+        syncObjectStep(key, (Self.serviceLabel, Self.service.name), Self.sliceFields(group)))
     }
     let leftovers = view.objects(.endpointSlice, in: namespace).filter {
       Self.isManagedSlice($0) && !names.contains($0.meta.name) && !$0.meta.isBeingDeleted

@@ -7,10 +7,10 @@ public import ReconcilerKit
 /// Assigns external addresses to Services of type LoadBalancer. Each kind of key has its own
 /// planner:
 ///
-///     a Service                        PoolAssignment   assigns addresses from the pool
-///                                      NodeAssignment   or those of the nodes
+///     a Service                        PoolAddressAssignment  assigns addresses from the pool
+///                                      NodeAddressAssignment  or those of the nodes
 ///     /network/balancers/<address>     Announcers       selects nodes, and releases the address
-///     /allocations/balancer/<uid>      CloudBalancer    runs the provider
+///     /allocations/balancer/<uid>      CloudBalancerPlanner   runs the provider
 public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
   public let electsLeader = true
@@ -23,7 +23,9 @@ public struct LoadBalancerReconciler: Reconciler {
     self.settings = settings
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     switch key {
     case .key(.object(let key)):
       guard let service = LoadBalancerService(view[key]) else {
@@ -33,8 +35,10 @@ public struct LoadBalancerReconciler: Reconciler {
       if settings.usesNodes, !service.hasPoolAddress(in: view) {
         return NodeAddressAssignment(service: service, view: view).plan(at: context.now)
       }
-      return PoolAddressAssignment(service: service, pool: settings.pool, view: view).plan(at: context.now)
-    case .key(.balancer(let address)): return AddressAnnouncerPlanner.planAddressRecord(address, in: view)
+      return PoolAddressAssignment(service: service, pool: settings.pool, view: view).plan(
+        at: context.now)
+    case .key(.balancer(let address)):
+      return AddressAnnouncerPlanner.planAddressRecord(address, in: view)
     case .key(.allocation(.cloudBalancer, let uid)):
       return CloudBalancerPlanner(uid: uid, settings: settings, view: view).plan(&context)
     default: return .nothing
@@ -59,8 +63,10 @@ public struct LoadBalancerReconciler: Reconciler {
     guard let changed = new ?? old else { return [] }
     let keys: [StoreKey] =
       switch changed.key {
-      case .object(let key) where key.kind == .service: Self.affectedServiceKeys(of: old) + Self.affectedServiceKeys(of: new)
-      case .object(let key) where key.kind == .node: self.affectedStoreKeys(ofNode: key.name, old, new, view)
+      case .object(let key) where key.kind == .service:
+        Self.affectedServiceKeys(of: old) + Self.affectedServiceKeys(of: new)
+      case .object(let key) where key.kind == .node:
+        self.affectedStoreKeys(ofNode: key.name, old, new, view)
       case .actualBalancer: Self.affectedStoreKeys(ofReport: old, new, view)
       case .record(.endpoints(let name, _)): Self.affectedStoreKeys(ofEndpoints: name, view)
       case .balancer:
@@ -94,7 +100,9 @@ public struct LoadBalancerReconciler: Reconciler {
       + (service?.addresses ?? []).map { .balancer("\($0)") }
   }
 
-  private static func affectedStoreKeys(ofEndpoints name: ServiceName, _ view: ClusterView) -> [StoreKey] {
+  private static func affectedStoreKeys(ofEndpoints name: ServiceName, _ view: ClusterView)
+    -> [StoreKey]
+  {
     guard let service = LoadBalancerService(view[ObjectKey(balanced: name)]), service.isLocal else {
       return []
     }

@@ -27,7 +27,8 @@ public enum ReservedPorts {
   /// Returns the name of the process that uses each port, with keys such as `80/TCP`.
   static func ownersByPort(in view: ClusterView) -> [String: String] {
     var users = fixed
-    for list in view.objects(.configMap, in: namespace) where list.objectKey.map(isReservationConfigMap) == true {
+    for list in view.objects(.configMap, in: namespace)
+    where list.objectKey.map(isReservationConfigMap) == true {
       for (port, process) in CoreV1.ConfigMap(list).data.entries {
         users["\(port)/TCP"] = "the Keelson process \(process)"
       }
@@ -39,7 +40,9 @@ public enum ReservedPorts {
     for node in view.objects(.node) {
       users["\(CoreV1.Node(node).status.daemonEndpoints.kubeletEndpoint.Port)/TCP"] =
         "the node agent"
-      guard let record = NodeIngressRecords.storedRecords(for: node.meta.name, in: view).first?.record else {
+      guard
+        let record = NodeIngressRecords.storedRecords(for: node.meta.name, in: view).first?.record
+      else {
         continue
       }
       let ports = IngressRecord(.object(record.json)).ports

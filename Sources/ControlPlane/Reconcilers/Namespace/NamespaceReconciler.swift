@@ -60,7 +60,9 @@ public struct NamespaceReconciler: Reconciler {
     case .key(.object(let key)):
       guard key.kind == .namespace else { return .nothing }
       guard let namespace = view[key] else {
-        if Self.systemNamespaces.contains(key.name) { return ReconcilePlan([Self.createNamespaceStep(key.name)]) }
+        if Self.systemNamespaces.contains(key.name) {
+          return ReconcilePlan([Self.createNamespaceStep(key.name)])
+        }
         // Earlier releases left unreadable objects behind when they deleted a namespace.
         return ReconcilePlan(
           view.unreadableObjects(in: key.name).map {
@@ -88,7 +90,8 @@ public struct NamespaceReconciler: Reconciler {
   ) -> ReconcilePlan {
     let deletions = contentDeletionSteps(name, in: view)
     if !deletions.isEmpty { return ReconcilePlan(deletions, order: .independent) }
-    let remaining = RemainingNamespaceContent(containedKinds(view).map { ($0, view.objects($0, in: name)) })
+    let remaining = RemainingNamespaceContent(
+      containedKinds(view).map { ($0, view.objects($0, in: name)) })
     if remaining.isEmpty {
       guard view.syncedRevision >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)

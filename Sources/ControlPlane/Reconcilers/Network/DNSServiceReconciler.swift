@@ -11,7 +11,9 @@ public import Registry
 public struct DNSServiceReconciler: Reconciler {
   public let name = "kube-dns-service"
   public let electsLeader = true
-  public let collections: [KeyCollection] = [.objects(.namespace), .objects(.service), .allocations]
+  public let collections: [KeyCollection] = [
+    .objects(.namespace), .objects(.service), .allocations,
+  ]
 
   private static let service = ObjectKey(.service, namespace: "kube-system", name: "kube-dns")
   private static let namespace = ObjectKey(.namespace, name: service.namespace)
@@ -33,7 +35,9 @@ public struct DNSServiceReconciler: Reconciler {
     return relevant.contains { $0 == (new ?? old)?.key } ? [.everything] : []
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard isEnabled, view[Self.service] == nil, view[allocation] == nil,
       view[Self.namespace]?.meta.isBeingDeleted == false
     else { return .nothing }

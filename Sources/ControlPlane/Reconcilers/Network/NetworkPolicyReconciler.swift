@@ -44,7 +44,9 @@ public struct NetworkPolicyReconciler: Reconciler {
     return view.count(of: .networkPolicy) == 0 ? [] : [.everything]
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     if case .key(.policy(let key)) = key {
       let isFirstOrLast = key.isPolicy && !Self.hasPublishedPolicy(in: view)
       return isFirstOrLast ? .nothing : ReconcilePlan(Self.recordUpdateSteps(for: [key], in: view))
@@ -95,12 +97,16 @@ public struct NetworkPolicyReconciler: Reconciler {
     let intents = keys.compactMap { key -> WriteIntent? in
       if view.isUnreadable(.policy(key)) { return nil }
       let existing = view[.policy(key)]
-      guard var value = Self.desiredRecord(at: key, in: view) else { return existing.map(WriteIntent.remove) }
+      guard var value = Self.desiredRecord(at: key, in: view) else {
+        return existing.map(WriteIntent.remove)
+      }
       if key.isPolicy, let enforcementWarning { value["warning"] = .string(enforcementWarning) }
       return existing?.json == value ? nil : .put(.policy(key), value, from: existing)
     }
     // A policy may be large and may need an Event, so each has its own step.
-    if arePolicies { return intents.map { Step([$0], event: enforcementWarningEvent($0, in: view)) } }
+    if arePolicies {
+      return intents.map { Step([$0], event: enforcementWarningEvent($0, in: view)) }
+    }
     return stride(from: 0, to: intents.count, by: intentsMax).map {
       Step(Array(intents[$0...].prefix(intentsMax)))
     }
@@ -142,8 +148,10 @@ public struct NetworkPolicyReconciler: Reconciler {
       guard case .actualNode(let name) = report.key else { return nil }
       return view[ObjectKey(.node, name: name)]?.meta.name
     }
-    let nodes = view.firstMembers(nodesNamedMax + 1, of: .reportsWithoutPolicies) { nodeName(of: $0) != nil }
-      .compactMap(nodeName)
+    let nodes = view.firstMembers(nodesNamedMax + 1, of: .reportsWithoutPolicies) {
+      nodeName(of: $0) != nil
+    }
+    .compactMap(nodeName)
     guard !nodes.isEmpty else { return nil }
     let named = nodes.prefix(nodesNamedMax).joined(separator: ", ")
     return "Keelson does not enforce this policy on \(named)"
@@ -154,7 +162,9 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   /// The warning is stored in the record, so that its Event is recorded only once.
-  private static func enforcementWarningEvent(_ intent: WriteIntent, in view: ClusterView) -> PlannedEvent? {
+  private static func enforcementWarningEvent(_ intent: WriteIntent, in view: ClusterView)
+    -> PlannedEvent?
+  {
     guard case .put(.policy(.policy(let namespace, let name)), let value, let old) = intent,
       let text = value["warning"]?.string, text != old?.json["warning"]?.string,
       let policy = view[ObjectKey(.networkPolicy, namespace: namespace, name: name)]

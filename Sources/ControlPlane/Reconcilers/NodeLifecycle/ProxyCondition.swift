@@ -30,7 +30,8 @@ struct ProxyCondition {
     var condition = Condition(Self.type, status, reason, message)
     condition.lastHeartbeatTime = now
     changed.status.conditions.set(condition, at: now)
-    return Step([.updateStatus(from: node, to: changed.json)], event: changeEvent(since: previousMessage))
+    return Step(
+      [.updateStatus(from: node, to: changed.json)], event: changeEvent(since: previousMessage))
   }
 
   private var conditionFields: (status: String, reason: String, message: String) {

@@ -90,12 +90,15 @@ public struct PodGarbageCollector: Reconciler {
     guard case .key(let key) = key, let pod = view[key], let info = pod.pod,
       pod.objectKey?.kind == .pod
     else { return .nothing }
-    if info.node.isEmpty { return pod.meta.isBeingDeleted ? Self.planForceDeletion(pod, []) : .nothing }
+    if info.node.isEmpty {
+      return pod.meta.isBeingDeleted ? Self.planForceDeletion(pod, []) : .nothing
+    }
     if let node = Self.outOfServiceNode(of: pod, in: view) {
       return Self.planForceDeletion(pod, [.unchanged(node)])
     }
     guard Self.isNodeMissing(info.node, in: view) else {
-      return Self.isDisruptionTarget(pod) ? ReconcilePlan([Self.setDisruptionTargetStep(pod, false, context.now, [])]) : .nothing
+      return Self.isDisruptionTarget(pod)
+        ? ReconcilePlan([Self.setDisruptionTargetStep(pod, false, context.now, [])]) : .nothing
     }
     return planOrphanDeletion(pod, on: info.node, in: view, now: context.now)
   }
@@ -149,7 +152,9 @@ public struct PodGarbageCollector: Reconciler {
     }
   }
 
-  private static func isDisruptionTarget(_ pod: StoredObject) -> Bool { disruptionTargetCondition(pod) != nil }
+  private static func isDisruptionTarget(_ pod: StoredObject) -> Bool {
+    disruptionTargetCondition(pod) != nil
+  }
 
   private static func disruptionTargetTime(_ pod: StoredObject) -> WallTime? {
     disruptionTargetCondition(pod)?.lastTransitionTime
@@ -182,7 +187,10 @@ public struct PodGarbageCollector: Reconciler {
       )
       return first == second ? left.offset < right.offset : first < second
     }
-    let steps = oldest.prefix(min(surplus, Self.removalsMax)).map { Self.forceDeleteStep($0.element) }
-    return ReconcilePlan(steps, order: .independent, requeueAfter: surplus > steps.count ? .zero : nil)
+    let steps = oldest.prefix(min(surplus, Self.removalsMax)).map {
+      Self.forceDeleteStep($0.element)
+    }
+    return ReconcilePlan(
+      steps, order: .independent, requeueAfter: surplus > steps.count ? .zero : nil)
   }
 }

@@ -77,7 +77,9 @@ struct PodFailureEvents {
   /// The prefix of the message with which a node rejects a pod (kubelet rejectPod).
   private static let rejectionPrefix = "Pod was rejected: "
 
-  private func waitingErrorEvent(of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?)
+  private func waitingErrorEvent(
+    of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?
+  )
     -> PlannedEvent?
   {
     guard let waiting = container.state.waiting else { return nil }
@@ -89,7 +91,9 @@ struct PodFailureEvents {
     // An error that applies to the whole pod gets one Event for the pod, not one for each
     // container.
     if status.reason == reason, status.message == waiting.message { return nil }
-    guard reason == "CrashLoopBackOff" else { return makeFailureEvent(waiting.message, reason: reason) }
+    guard reason == "CrashLoopBackOff" else {
+      return makeFailureEvent(waiting.message, reason: reason)
+    }
     // The node records this event itself, except for host processes, which have no image.
     guard container.imageID.isEmpty else { return nil }
     let key = pod.objectKey

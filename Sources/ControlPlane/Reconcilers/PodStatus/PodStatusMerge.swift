@@ -51,7 +51,9 @@ struct PodStatusMerge {
     return status
   }
 
-  private func mergingConditions(_ report: CoreV1.PodStatus, into current: [Condition]) -> [Condition] {
+  private func mergingConditions(_ report: CoreV1.PodStatus, into current: [Condition])
+    -> [Condition]
+  {
     var conditions = current
     let reported = report.conditions
     for type in Self.nodeConditions {

@@ -57,7 +57,8 @@ public struct PodStatusReconciler: Reconciler {
       && report.json["desiredRevision"]?.int64 ?? 0 >= desired.modRevision
       && CoreV1.Pod(desired).spec == CoreV1.Pod(pod).spec
       && desired.meta.isBeingDeleted == pod.meta.isBeingDeleted
-    return Self.planStatusMerge(report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
+    return Self.planStatusMerge(
+      report, into: pod, on: node, in: view, now: context.now, isCurrent: isCurrent)
   }
 
   /// Plans the write that updates a pod's status from its node's report. `isCurrent` is whether the
@@ -85,7 +86,9 @@ public struct PodStatusReconciler: Reconciler {
     let guards: [Guard] = [
       .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
     ]
-    return ReconcilePlan([Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)])
+    return ReconcilePlan([
+      Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)
+    ])
   }
 
   /// Whether the node has processed the deletion, and no container is running and no volume is

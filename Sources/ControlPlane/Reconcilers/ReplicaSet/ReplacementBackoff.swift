@@ -13,7 +13,9 @@ enum ReplacementBackoff {
   private static let roundsMin = 3
 
   /// Returns the earliest time at which a pod may be created, or nil if one may be created now.
-  static func earliestCreationTime(after pods: [StoredObject], replicas: Int, now: WallTime) -> WallTime? {
+  static func earliestCreationTime(after pods: [StoredObject], replicas: Int, now: WallTime)
+    -> WallTime?
+  {
     let window = now.adding(seconds: -windowSeconds)...now.adding(seconds: delaySecondsMax)
     let creationTimes = pods.filter { $0.pod?.phase == .failed }.compactMap(\.meta.creationTime)
       .filter(window.contains)

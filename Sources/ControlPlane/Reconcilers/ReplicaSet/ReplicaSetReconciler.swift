@@ -51,13 +51,17 @@ public struct ReplicaSetReconciler: WorkloadController {
     var pause: Duration?
     if missing > 0 {
       let all = ControllerRefManager.controlledObjects(.pod, by: set, in: view)
-      let end = ReplacementBackoff.earliestCreationTime(after: all, replicas: Int(spec.replicas), now: context.now)
+      let end = ReplacementBackoff.earliestCreationTime(
+        after: all, replicas: Int(spec.replicas), now: context.now)
       pause = end.map { context.cappedDelay(until: $0) }
     }
     if pause != nil || !control.canCreatePods(in: view) { missing = 0 }
     if surplus > 0 {
-      let order = PodDeletionOrder(pods, related: relatedPodCountsByNode(to: set, in: view), now: context.now)
-      steps += order.firstPodsToDelete(min(surplus, PodControl.burst)).map { control.deleteStep($0) }
+      let order = PodDeletionOrder(
+        pods, related: relatedPodCountsByNode(to: set, in: view), now: context.now)
+      steps += order.firstPodsToDelete(min(surplus, PodControl.burst)).map {
+        control.deleteStep($0)
+      }
     } else if missing > 0 {
       for _ in 0..<min(missing, control.creationsMax) {
         let name = ObjectNames.generateName("\(set.meta.name)-", &context.random)
@@ -72,7 +76,8 @@ public struct ReplicaSetReconciler: WorkloadController {
     if !set.isEquivalent(to: status.json) {
       steps.append(Step([.updateStatus(from: set, to: status.json)]))
     }
-    return ReconcilePlan(steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
+    return ReconcilePlan(
+      steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
   /// Reports a rejected pod in the ReplicaFailure condition, which remains until all pods exist.
@@ -114,7 +119,8 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var counts: [String: Int] = [:]
     for set in sets {
-      for pod in ControllerRefManager.controlledObjects(.pod, by: set, in: view) where pod.isActivePod {
+      for pod in ControllerRefManager.controlledObjects(.pod, by: set, in: view)
+      where pod.isActivePod {
         if let node = pod.pod?.node, !node.isEmpty { counts[node, default: 0] += 1 }
       }
     }

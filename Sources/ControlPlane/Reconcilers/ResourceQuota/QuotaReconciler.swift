@@ -18,7 +18,9 @@ public struct QuotaReconciler: Reconciler {
 
   /// Objects of these kinds are counted.
   public init(kinds: [Kind] = Kind.all) {
-    let counted = kinds.filter { QuotaStatusCalculator.isCounted($0) || $0 == .customResourceDefinition }
+    let counted = kinds.filter {
+      QuotaStatusCalculator.isCounted($0) || $0 == .customResourceDefinition
+    }
     collections = .collections(Set(counted + [.resourceQuota]).sorted())
   }
 
@@ -27,7 +29,9 @@ public struct QuotaReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    guard let key = (new ?? old)?.objectKey, QuotaStatusCalculator.isCounted(key.kind) else { return [] }
+    guard let key = (new ?? old)?.objectKey, QuotaStatusCalculator.isCounted(key.kind) else {
+      return []
+    }
     let quotas = view.objects(.resourceQuota, in: key.namespace)
     guard !quotas.isEmpty else { return [] }
     if key.kind == .resourceQuota { return Self.affectedQuotaKeys(ofQuota: key, old, new, quotas) }
@@ -77,7 +81,9 @@ public struct QuotaReconciler: Reconciler {
       return .nothing
     }
     guard view.syncedRevision >= quota.modRevision else { return .waiting(for: quota.modRevision) }
-    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else { return .nothing }
+    guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else {
+      return .nothing
+    }
     return ReconcilePlan([Step([.updateStatus(from: quota, to: counted)])])
   }
 }

@@ -36,8 +36,10 @@ struct NodeSearch {
     let isPlain = filters.volumes == nil && filters.devices == nil && filters.topology.isEmpty
     let ranked =
       isPlain
-      ? rankings[template]?.bestCandidates(for: signature, profile, in: snapshot, random: &random) : nil
-    let candidates = ranked ?? sampleFeasibleNodes(filters, profile, in: snapshot, for: isPlain ? template : nil)
+      ? rankings[template]?.bestCandidates(for: signature, profile, in: snapshot, random: &random)
+      : nil
+    let candidates =
+      ranked ?? sampleFeasibleNodes(filters, profile, in: snapshot, for: isPlain ? template : nil)
     let best = NodeScores(
       signature: signature, topology: filters.topology, profile: profile, candidates: candidates,
       snapshot: snapshot

@@ -51,7 +51,9 @@ public struct Scheduler: Reconciler {
     SchedulerIndex(for: self, of: view)
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard key == .everything else { return .nothing }
     let hasIndex = context.index != nil
     var index = context.index.take() as? SchedulerIndex ?? SchedulerIndex(for: self, of: view)

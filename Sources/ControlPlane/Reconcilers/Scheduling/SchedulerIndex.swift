@@ -109,7 +109,8 @@ struct SchedulerIndex: ViewIndex {
         unreserved.removeFirst()
       }
       var pods = [bucket.pods[cursor.position]]
-      if let delay = round.deviceBackoff.remainingDelay(of: pods[0].meta.namespace, now: round.context.now),
+      if let delay = round.deviceBackoff.remainingDelay(
+        of: pods[0].meta.namespace, now: round.context.now),
         bucket.pods.contains(where: { $0.pod?.resourceClaims.isEmpty == false })
       {
         plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
@@ -143,9 +144,10 @@ struct SchedulerIndex: ViewIndex {
       } else if let failure {
         queue.markUnschedulable(cursor.bucket, because: failure)
         verdicts += round.snapshot.nodes.count
-      } else if let delay = pods.compactMap({ provisioning.remainingDelay(of: $0, now: round.context.now) })
-        .max()
-      {
+      } else if let delay = pods.compactMap({
+        provisioning.remainingDelay(of: $0, now: round.context.now)
+      })
+      .max() {
         plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
       } else {
         plan.steps += steps

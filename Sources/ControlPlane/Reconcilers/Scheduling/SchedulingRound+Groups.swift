@@ -22,7 +22,9 @@ extension SchedulingRound {
     }
     let before = checkpoint
     var (placements, failure) = ([(pod: StoredObject, Placement)](), UnschedulableVerdict?.none)
-    var (failedSignatures, reportSteps) = ([PodSchedulingSignature: UnschedulableVerdict](), [Step]())
+    var (failedSignatures, reportSteps) = (
+      [PodSchedulingSignature: UnschedulableVerdict](), [Step]()
+    )
     for pod in pods {
       let signature = PodSchedulingSignature(pod)
       endReservation(of: pod.key)

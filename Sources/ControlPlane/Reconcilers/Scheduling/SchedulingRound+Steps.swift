@@ -34,7 +34,8 @@ extension SchedulingRound {
         message: "Successfully assigned \(pod.qualifiedName) to \(node.name)"))
   }
 
-  private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.NodeAndVictims) -> [Step]
+  private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.NodeAndVictims)
+    -> [Step]
   {
     let node = snapshot.nodes[choice.nodeIndex]
     var options = DeleteOptions()

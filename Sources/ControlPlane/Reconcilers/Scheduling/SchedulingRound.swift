@@ -99,7 +99,9 @@ struct SchedulingRound {
     return placement
   }
 
-  private mutating func decidePlacement(_ pod: StoredObject, _ signature: PodSchedulingSignature) -> Placement {
+  private mutating func decidePlacement(_ pod: StoredObject, _ signature: PodSchedulingSignature)
+    -> Placement
+  {
     var filters = makeNodeFilters(signature)
     var plugin = "VolumeBinding"
     let budget = DeviceSearchBudget()
@@ -126,7 +128,8 @@ struct SchedulingRound {
       found ?? search.bestNodeIndex(for: signature, filters, profile, in: snapshot, random: &random)
     if let found { return reserveNode(pod, filters, at: found) }
     let releases = filters.devices.map { devices.releaseSteps($0, for: pod) } ?? []
-    return releases.isEmpty ? attemptPreemption(signature, filters, profile) : .awaitsClaims(releases)
+    return releases.isEmpty
+      ? attemptPreemption(signature, filters, profile) : .awaitsClaims(releases)
   }
 
   private mutating func reserveNode(_ pod: StoredObject, _ filters: NodeFilters, at nodeIndex: Int)
@@ -141,7 +144,11 @@ struct SchedulingRound {
     }
     if let claims = filters.devices {
       steps += devices.reserveDevices(claims, for: pod, on: snapshot.nodes[nodeIndex])
-      if let more = devices.bindingGuards(of: claims, for: pod) { guards += more } else { isReady = false }
+      if let more = devices.bindingGuards(of: claims, for: pod) {
+        guards += more
+      } else {
+        isReady = false
+      }
     }
     return isReady ? .node(nodeIndex, guards: guards) : .awaitsClaims(steps)
   }
@@ -173,13 +180,15 @@ struct SchedulingRound {
       return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: .notEligible))
     }
     let first = context.random.randomBelow(snapshot.nodes.count)
-    switch preemption.chooseNodeAndVictims(in: snapshot, from: first, earlierVictims: victims, budgets: &budgets)
+    switch preemption.chooseNodeAndVictims(
+      in: snapshot, from: first, earlierVictims: victims, budgets: &budgets)
     {
     case .success(let choice):
       let isNewNomination = snapshot.nodes[choice.nodeIndex].name != signature.nominatedNode
       return .preempting(choice, isNewNomination ? UnschedulableVerdict(filters, snapshot) : nil)
     case .failure(let failure):
-      let reason: UnschedulableVerdict.PreemptionFailure = failure == .budget ? .budget : .notHelpful
+      let reason: UnschedulableVerdict.PreemptionFailure =
+        failure == .budget ? .budget : .notHelpful
       return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: reason))
     }
   }

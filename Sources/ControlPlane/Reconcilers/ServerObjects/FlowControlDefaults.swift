@@ -21,7 +21,8 @@ struct FlowControlDefaults: Sendable {
       let tokens = line.split(byte: " ").map(String.init)
       switch tokens[0] {
       case "level":
-        objects.append((ObjectKey(.priorityLevel, name: tokens[1]), Self.parsePriorityLevel(tokens)))
+        objects.append(
+          (ObjectKey(.priorityLevel, name: tokens[1]), Self.parsePriorityLevel(tokens)))
       case "flow":
         objects.append((ObjectKey(.flowSchema, name: tokens[1]), Self.parseFlowSchema(tokens)))
       default:

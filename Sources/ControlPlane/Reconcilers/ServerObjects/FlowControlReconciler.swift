@@ -33,13 +33,16 @@ public struct FlowControlReconciler: Reconciler {
     switch key {
     case .everything:
       let missing = FlowControlDefaults.kubernetes.objects.filter { view[$0.key] == nil }
-      return ReconcilePlan(missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
+      return ReconcilePlan(
+        missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
     case .key(.object(let key)):
       let desired = FlowControlDefaults.kubernetes[key]
       guard let existing = view[key] else {
         return desired.map { ReconcilePlan([Step([.create(key.kind, $0)])]) } ?? .nothing
       }
-      if let desired, let step = Self.restoreStep(of: existing, to: desired) { return ReconcilePlan([step]) }
+      if let desired, let step = Self.restoreStep(of: existing, to: desired) {
+        return ReconcilePlan([step])
+      }
       return key.kind == .flowSchema
         ? Self.planDanglingCondition(existing, in: view, context) : .nothing
     case .key: return .nothing

@@ -63,8 +63,10 @@ public struct ServiceAddressReconciler: Reconciler {
   // MARK: - Allocations without a Service
 
   /// Releases an address or node port whose Service was deleted while it was unreadable.
-  private static func planAllocationRelease(_ key: StoreKey, in view: ClusterView) -> ReconcilePlan {
-    guard let allocation = view[key], let service = missingServiceKey(of: allocation, in: view) else {
+  private static func planAllocationRelease(_ key: StoreKey, in view: ClusterView) -> ReconcilePlan
+  {
+    guard let allocation = view[key], let service = missingServiceKey(of: allocation, in: view)
+    else {
       return .nothing
     }
     guard view.syncedRevision >= allocation.modRevision else {
@@ -73,7 +75,8 @@ public struct ServiceAddressReconciler: Reconciler {
     return ReconcilePlan([Step([.remove(allocation)], guards: [.absent(service)])])
   }
 
-  private static func missingServiceKey(of allocation: StoredObject, in view: ClusterView) -> StoreKey?
+  private static func missingServiceKey(of allocation: StoredObject, in view: ClusterView)
+    -> StoreKey?
   {
     guard case .allocation(let pool, _) = allocation.key, pool != .cloudBalancer,
       let namespace = allocation.json["namespace"]?.string,
@@ -116,7 +119,9 @@ public struct ServiceAddressReconciler: Reconciler {
       guard let existing, existing.meta.labels[managerLabel] == manager,
         !existing.meta.isBeingDeleted
       else { return .nothing }
-      return ReconcilePlan([Step([.delete(existing, DeleteOptions())], guards: [.absent(allocation)])])
+      return ReconcilePlan([
+        Step([.delete(existing, DeleteOptions())], guards: [.absent(allocation)])
+      ])
     }
     let parent = NetworkingV1.ParentReference {
       $0.resource = "services"
@@ -130,11 +135,14 @@ public struct ServiceAddressReconciler: Reconciler {
         familyLabel: key.name.contains(":") ? "IPv6" : "IPv4", managerLabel: manager,
       ])
       address.spec.parentRef = parent
-      return ReconcilePlan([Step([.create(.ipAddress, address.json)], guards: [.exists(allocated)])])
+      return ReconcilePlan([Step([.create(.ipAddress, address.json)], guards: [.exists(allocated)])]
+      )
     }
     var updated = NetworkingV1.IPAddress(existing)
     guard updated.spec.parentRef != parent, !existing.meta.isBeingDeleted else { return .nothing }
     updated.spec.parentRef = parent
-    return ReconcilePlan([Step([.update(from: existing, to: updated.json)], guards: [.exists(allocated)])])
+    return ReconcilePlan([
+      Step([.update(from: existing, to: updated.json)], guards: [.exists(allocated)])
+    ])
   }
 }

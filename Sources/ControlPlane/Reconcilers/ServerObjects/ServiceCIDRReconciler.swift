@@ -23,7 +23,9 @@ public struct ServiceCIDRReconciler: Reconciler {
       .map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(.object(let key)) = key, key != ServiceRanges.published, let object = view[key]
     else { return .nothing }
     var updated = NetworkingV1.ServiceCIDR(object)
@@ -73,7 +75,9 @@ public struct ServiceCIDRReconciler: Reconciler {
   }
 
   /// Returns an allocated address that is in this ServiceCIDR and in none that remains.
-  private static func allocatedAddress(needing object: StoredObject, in view: ClusterView) -> IPAddress? {
+  private static func allocatedAddress(needing object: StoredObject, in view: ClusterView)
+    -> IPAddress?
+  {
     let own = ranges(of: object)
     let others = view.objects(.serviceCIDR).filter { !$0.meta.isBeingDeleted }.flatMap(ranges)
     for allocation in view.objects(in: .allocations) {

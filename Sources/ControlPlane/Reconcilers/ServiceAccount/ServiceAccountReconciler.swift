@@ -14,7 +14,8 @@ public struct ServiceAccountReconciler: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    PerNamespaceObject.affectedNamespaceKeys(of: .serviceAccount, named: "default", old: old, new: new)
+    PerNamespaceObject.affectedNamespaceKeys(
+      of: .serviceAccount, named: "default", old: old, new: new)
   }
 
   public func reconcile(
@@ -50,7 +51,8 @@ public struct RootCertificatePublisher: Reconciler {
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
     -> [WorkKey]
   {
-    PerNamespaceObject.affectedNamespaceKeys(of: .configMap, named: Self.configMapName, old: old, new: new)
+    PerNamespaceObject.affectedNamespaceKeys(
+      of: .configMap, named: Self.configMapName, old: old, new: new)
   }
 
   public func reconcile(

@@ -19,7 +19,9 @@ public struct AttributesClassProtection: Reconciler {
     view.objects(.volumeAttributesClass).filter(\.meta.isBeingDeleted).map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(let key) = key, let object = view[key], object.meta.isBeingDeleted else {
       return .nothing
     }

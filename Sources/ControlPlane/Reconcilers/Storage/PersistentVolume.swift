@@ -88,7 +88,8 @@ struct PersistentVolume {
   }
 
   /// Returns the write that sets the volume's phase, or nil if it is unchanged.
-  func phaseUpdateIntent(to phase: String, message: String? = nil, at now: WallTime) -> WriteIntent? {
+  func phaseUpdateIntent(to phase: String, message: String? = nil, at now: WallTime) -> WriteIntent?
+  {
     guard phase != self.phase else { return nil }
     var updated = CoreV1.PersistentVolume(object)
     updated.status.phase = phase

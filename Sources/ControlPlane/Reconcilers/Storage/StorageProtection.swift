@@ -53,7 +53,8 @@ public struct StorageProtection: Reconciler {
       let isUsed =
         view.members(of: .users(ofClaim: key)).contains { Self.podUsesClaim($0, object) }
         || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
-      return isUsed ? .nothing : Self.planFinalizerRemoval(object, named: Self.claimFinalizer, in: view)
+      return isUsed
+        ? .nothing : Self.planFinalizerRemoval(object, named: Self.claimFinalizer, in: view)
     case .persistentVolume:
       // Check the claim too, because the volume's phase is only updated in the write after the
       // binding.

@@ -12,11 +12,15 @@ extension Explainer {
       if let cause = explainNodeFailure(of: claim) {
         return cause.prependingEffect("\(title) is bound to \(volume), but is unavailable")
       }
-      let report = latestVolumeProblem(of: claim.object).map { ", but its node has reported: \($0)" }
+      let report = latestVolumeProblem(of: claim.object).map {
+        ", but its node has reported: \($0)"
+      }
       return Explanation("\(title) is bound to \(volume)" + (report ?? ""))
     case "Lost":
       return Explanation("\(title) is lost", "\(volume) was deleted or is bound to another PVC")
-    default: return explainBindingBlocker(to: claim, followsPods: followsPods).prependingEffect("\(title) is Pending")
+    default:
+      return explainBindingBlocker(to: claim, followsPods: followsPods).prependingEffect(
+        "\(title) is Pending")
     }
   }
 
@@ -45,7 +49,8 @@ extension Explainer {
     let notRunning = explainMissingLeader(
       of: "persistentvolume-binder", waitingSince: claim.meta.creationTime)
     if isPartial {
-      return notRunning ?? Explanation(newestWarningMessage(about: claim.object) ?? "it has no volume yet")
+      return notRunning
+        ?? Explanation(newestWarningMessage(about: claim.object) ?? "it has no volume yet")
     }
     let unbound = notRunning ?? Explanation("it is about to be bound")
     guard claim.volumeName.isEmpty else {
@@ -87,7 +92,9 @@ extension Explainer {
     guard storage.provisioner == LocalProvisioner.identity else {
       return Explanation(
         "the provisioner \(storage.provisioner) has not created a volume for it"
-          + (newestWarningMessage(about: claim.object, reasons: ["ProvisioningFailed"]).map { ": \($0)" } ?? ""),
+          + (newestWarningMessage(about: claim.object, reasons: ["ProvisioningFailed"]).map {
+            ": \($0)"
+          } ?? ""),
         suggestion: "start that provisioner, or use a StorageClass with the provisioner "
           + LocalProvisioner.identity)
     }

@@ -14,7 +14,8 @@ extension Explainer {
     StorageProtection.claimFinalizer: "storage-protection",
     StorageProtection.volumeFinalizer: "storage-protection",
     LocalProvisioner.finalizer: "local-provisioner", ObjectIndexFields.jobFinalizer: "job",
-    CRDLifecycle.finalizer: "customresourcedefinition", CloudBalancerPlanner.finalizer: "load-balancer",
+    CRDLifecycle.finalizer: "customresourcedefinition",
+    CloudBalancerPlanner.finalizer: "load-balancer",
     ServiceCIDRReconciler.finalizer: "service-cidr", ResourceClaim.finalizer: "resource-claim",
     AttributesClassProtection.finalizer: "volumeattributesclass-protection",
   ]
@@ -24,12 +25,16 @@ extension Explainer {
     // The deletion timestamp is the end of the grace period.
     let start = object.meta.deletionTime?.adding(
       seconds: -max(0, object.meta.deletionGraceSeconds ?? 0))
-    let state = formattedAge(since: start).map { "has been terminating for \($0)" } ?? "is terminating"
-    return explainDeletionBlocker(on: object, visited: visited.union([object.key])).prependingEffect(
-      "\(object.title) \(state)")
+    let state =
+      formattedAge(since: start).map { "has been terminating for \($0)" } ?? "is terminating"
+    return explainDeletionBlocker(on: object, visited: visited.union([object.key]))
+      .prependingEffect(
+        "\(object.title) \(state)")
   }
 
-  private func explainDeletionBlocker(on object: StoredObject, visited: Set<StoreKey>) -> Explanation {
+  private func explainDeletionBlocker(on object: StoredObject, visited: Set<StoreKey>)
+    -> Explanation
+  {
     let kind = object.objectKey?.kind
     if kind == .namespace, let content = explainRemainingContent(in: object, visited: visited) {
       return content
@@ -61,13 +66,16 @@ extension Explainer {
     let owner = finalizers.first.flatMap { Self.finalizerOwners[$0] } ?? "namespace"
     // The CRD reconciler has no leader election, and runs in the same process as the namespace
     // reconciler.
-    return explainMissingLeader(of: finalizers.first == CRDLifecycle.finalizer ? "namespace" : owner)
-      ?? Explanation(newestWarningMessage(about: object) ?? "the \(owner) reconciler has not finished yet")
+    return explainMissingLeader(
+      of: finalizers.first == CRDLifecycle.finalizer ? "namespace" : owner)
+      ?? Explanation(
+        newestWarningMessage(about: object) ?? "the \(owner) reconciler has not finished yet")
   }
 
   /// Explains the object in the namespace that is least likely to be deleted without intervention.
   /// Returns nil for an empty namespace.
-  private func explainRemainingContent(in namespace: StoredObject, visited: Set<StoreKey>) -> Explanation?
+  private func explainRemainingContent(in namespace: StoredObject, visited: Set<StoreKey>)
+    -> Explanation?
   {
     let kinds = (Kind.all + view.types.customKinds).filter(\.isNamespaced)
     let all = kinds.flatMap { view.objects($0, in: namespace.meta.name) }
@@ -118,7 +126,8 @@ extension Explainer {
       others = [Kind.persistentVolumeClaim, .persistentVolume].flatMap { view.objects($0) }.filter {
         $0.json["spec"]?["volumeAttributesClassName"]?.string == object.meta.name
       }
-    case CloudBalancerPlanner.finalizer: return LoadBalancerService(object).flatMap(explainReportedProblem)
+    case CloudBalancerPlanner.finalizer:
+      return LoadBalancerService(object).flatMap(explainReportedProblem)
     default: return nil
     }
     guard let other = others.first(where: { !visited.contains($0.key) }) else { return nil }
@@ -131,7 +140,9 @@ extension Explainer {
 
   /// Explains a third-party finalizer. Kubernetes does not record its owner, but the field manager
   /// that wrote it is usually its controller, whose pods usually have the same name.
-  private func explainThirdPartyFinalizer(of finalizer: String, on object: StoredObject) -> Explanation {
+  private func explainThirdPartyFinalizer(of finalizer: String, on object: StoredObject)
+    -> Explanation
+  {
     let index = object.meta.finalizers.firstIndex(of: finalizer) ?? 0
     let patch = #"[{"op":"remove","path":"/metadata/finalizers/\#(index)"}]"#
     let command = "kubectl patch\(object.namespaceFlag) \(object.title) --type=json -p '\(patch)'"

@@ -10,7 +10,8 @@ extension Explainer {
     if conditions.isTrue("Complete") { return Explanation("\(job.title) is complete") }
     let pods = view.pods(of: job).sorted { $0.createRevision > $1.createRevision }
     if let verdict = ["Failed", "FailureTarget"].first(where: conditions.isTrue) {
-      return explainFailure(of: job, conditions[verdict], pods).prependingEffect("\(job.title) has failed")
+      return explainFailure(of: job, conditions[verdict], pods).prependingEffect(
+        "\(job.title) has failed")
     }
     let state =
       "\(job.title) has \(status.succeeded) of \(pluralize(spec.completions ?? 1, "completion"))"

@@ -23,7 +23,8 @@ extension Explainer {
         "other pods in its pod group \(group.name) do not fit on any node",
         suggestion: "run 'keelson why' on those pods")
     }
-    var explanation = trial.fits ? explainSchedulingDelay(of: pod) : explainUnschedulable(of: pod, trial)
+    var explanation =
+      trial.fits ? explainSchedulingDelay(of: pod) : explainUnschedulable(of: pod, trial)
     explanation.table = trial.fits ? trial.scores : trial.verdicts
     guard !trial.fits, let group = trial.group, group.needed > 1 else { return explanation }
     return explanation.prependingEffect(
@@ -109,7 +110,8 @@ extension Explainer {
     if let node = pod.nominatedNode,
       let victim = view.pods(onNode: node).first(where: \.meta.isBeingDeleted)
     {
-      return explainDeletion(of: victim).prependingEffect("it is waiting for preempted pods to terminate")
+      return explainDeletion(of: victim).prependingEffect(
+        "it is waiting for preempted pods to terminate")
     }
     if let group = trial.group, group.needed - group.held > 1 {
       let suggestion = "free up capacity for \(group.needed - group.held) more pods of the group"
@@ -117,7 +119,8 @@ extension Explainer {
     }
     let preemption = trial.predictPreemption(in: view)
     if case .possible(let node) = preemption {
-      return explainSchedulingDelay(of: pod).prependingEffect("preemption on \(node) has not started yet")
+      return explainSchedulingDelay(of: pod).prependingEffect(
+        "preemption on \(node) has not started yet")
     }
     var explanation = Explanation(trial.outcome, trial.blockerSummary)
     let suggestions = SchedulingSuggestions(trial, in: view, now: now).all
@@ -131,7 +134,9 @@ extension Explainer {
     explanation.notes = suggestions.map { "The pod would fit \($0)." }
     if case .blocked(let blocker) = preemption {
       explanation.notes.append("Preemption is not possible: \(blocker.rawValue).")
-      if blocker == .budget { explanation.suggestion? += "; " + disruptionBudgetMessage(against: trial) }
+      if blocker == .budget {
+        explanation.suggestion? += "; " + disruptionBudgetMessage(against: trial)
+      }
     }
     return explanation
   }

@@ -8,13 +8,19 @@ extension Explainer {
     guard let info = pod.pod else { return Explanation("\(pod.title) cannot be read") }
     if pod.meta.isBeingDeleted { return explainDeletion(of: pod) }
     if info.phase == .succeeded { return Explanation("\(pod.title) has succeeded") }
-    if info.phase == .failed { return explainFailure(of: pod).prependingEffect("\(pod.title) has failed") }
-    if info.node.isEmpty { return explainPending(of: pod).prependingEffect("\(pod.title) is Pending") }
+    if info.phase == .failed {
+      return explainFailure(of: pod).prependingEffect("\(pod.title) has failed")
+    }
+    if info.node.isEmpty {
+      return explainPending(of: pod).prependingEffect("\(pod.title) is Pending")
+    }
     let state = info.phase == .pending ? "is Pending" : "is not ready"
     if let cause = explainProblem(ofNode: info.node) {
       return cause.prependingEffect("\(pod.title) \(info.isReady ? "may have stopped" : state)")
     }
-    guard info.isReady else { return explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)") }
+    guard info.isReady else {
+      return explainReadinessBlocker(to: pod).prependingEffect("\(pod.title) \(state)")
+    }
     var explanation = Explanation("\(pod.title) is ready on node/\(info.node)")
     if !isPartial { explanation.table = schedulingDryRun(of: pod).scores }
     return explanation

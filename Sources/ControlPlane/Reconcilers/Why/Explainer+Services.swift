@@ -26,7 +26,9 @@ extension Explainer {
       return cause.prependingEffect("\(state), but its load balancer is not working")
     }
     return Explanation(
-      state, suggestion: undeclaredPortHint(of: service, selectedPods(by: selector, inNamespaceOf: service)))
+      state,
+      suggestion: undeclaredPortHint(
+        of: service, selectedPods(by: selector, inNamespaceOf: service)))
   }
 
   private func hasOnlyCompletedPods(
@@ -49,7 +51,9 @@ extension Explainer {
         ? nil : Explanation("it has no selector, and no endpoints were created for it")
     }
     let selected = selectedPods(by: selector, inNamespaceOf: service)
-    guard let first = selected.first else { return explainSelectorMismatch(of: selector, inNamespaceOf: service) }
+    guard let first = selected.first else {
+      return explainSelectorMismatch(of: selector, inNamespaceOf: service)
+    }
     let publishesNotReady = CoreV1.Service(service).spec.publishNotReadyAddresses
     guard publishesNotReady || selected.contains(where: isServing) else {
       return explain(pod: first)
@@ -70,7 +74,9 @@ extension Explainer {
 
   /// Explains a selector that matches no pod. The pod that differs in the fewest labels is most
   /// likely the intended one.
-  private func explainSelectorMismatch(of selector: [(String, String)], inNamespaceOf service: StoredObject)
+  private func explainSelectorMismatch(
+    of selector: [(String, String)], inNamespaceOf service: StoredObject
+  )
     -> Explanation
   {
     let text = selector.map { "\($0)=\($1)" }.joined(separator: ",")

@@ -56,12 +56,16 @@ extension Explainer {
     let isUntouched = status.observedGeneration == 0 && pods.isEmpty
     let reconciler = workload.objectKey?.kind.name.lowercased() ?? ""
     let since = isUntouched ? workload.meta.creationTime : nil
-    if let notRunning = explainMissingLeader(of: reconciler, waitingSince: since) { return notRunning }
+    if let notRunning = explainMissingLeader(of: reconciler, waitingSince: since) {
+      return notRunning
+    }
     if AppsV1.Deployment(workload).spec.paused {
       let command = "kubectl rollout resume\(workload.namespaceFlag) \(workload.title)"
       return Explanation("it is paused", suggestion: "run '\(command)'")
     }
-    if !isPartial, let admissionFailure = explainAdmissionFailure(ofPodOf: workload, missing: missing) {
+    if !isPartial,
+      let admissionFailure = explainAdmissionFailure(ofPodOf: workload, missing: missing)
+    {
       return admissionFailure
     }
     // A webhook's rejection is only known from the controller's real attempt, which this condition
@@ -83,7 +87,9 @@ extension Explainer {
   }
 
   /// Runs admission for one more pod of the template. Returns nil if it would be admitted.
-  private func explainAdmissionFailure(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
+  private func explainAdmissionFailure(ofPodOf workload: StoredObject, missing: Int64)
+    -> Explanation?
+  {
     let template = AnyKind.Workload(workload).spec.template
     let pod = template.makePod(named: "trial-\(workload.meta.uid)", of: workload).json
     var registry = ObjectRegistry(writer: "why")

@@ -15,15 +15,15 @@ public struct Explainer {
   /// The names of the reconcilers that are running in some process.
   private let elected: Set<String>
   let scheduling: SchedulerConfiguration
-  /// Whether the view lacks objects that the user may not read; see `Evidence`. Missing nodes or
-  /// volumes then prove nothing, and the reconcilers' own reports are used instead.
+  /// Whether the view lacks objects that the user may not read; see `ExplanationInputs`. Missing
+  /// nodes or volumes then prove nothing, and the reconcilers' own reports are used instead.
   let isPartial: Bool
 
   /// The clock skew above which a clock is considered wrong.
   private static let skewSecondsMax: Int64 = 60
 
-  /// The view must contain the objects that `requiredObjects` lists, and each node's heartbeat and
-  /// report.
+  /// The view must contain the objects that `requiredCollections` lists, and each node's heartbeat
+  /// and report.
   public init(
     _ view: ClusterView, elected: Set<String>, scheduling: SchedulerConfiguration = .init(),
     isPartial: Bool = false, now: WallTime
@@ -33,9 +33,11 @@ public struct Explainer {
   }
 
   /// Returns the objects that an explanation may need. A nil namespace means all namespaces.
-  public static func requiredCollections(for object: StoredObject, types: APITypes = APITypes()) -> [(
-    kind: Kind, namespace: String?
-  )] {
+  public static func requiredCollections(for object: StoredObject, types: APITypes = APITypes())
+    -> [(
+      kind: Kind, namespace: String?
+    )]
+  {
     let clusterWideKinds: [Kind] = [
       .namespace, .node, .pod, .replicaSet, .deployment, .statefulSet, .replicationController,
       .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget,
@@ -134,7 +136,9 @@ public struct Explainer {
   /// Returns the message of the newest warning about an object. If `reasons` is not empty, only
   /// warnings with those reasons count.
   func newestWarningMessage(about object: StoredObject, reasons: [String] = []) -> String? {
-    newestEvent(about: object, type: "Warning", reasons: reasons).map { formatAsClause(of: $0.message) }
+    newestEvent(about: object, type: "Warning", reasons: reasons).map {
+      formatAsClause(of: $0.message)
+    }
   }
 
   func newestEvent(about object: StoredObject, type: String? = nil, reasons: [String])

@@ -18,12 +18,13 @@ struct ControllerRefManager {
     controlled: [StoredObject]? = nil, where isIncluded: (StoredObject) -> Bool = { _ in true }
   ) {
     guard let ownerKey = owner.objectKey, !owner.meta.uid.isEmpty else { return }
-    for object in controlled ?? Self.controlledObjects(kind, by: owner, in: view) where isIncluded(object)
-    {
+    for object in controlled ?? Self.controlledObjects(kind, by: owner, in: view)
+    where isIncluded(object) {
       if selector.matches(object.meta.labels) {
         owned.append(object)
       } else {
-        steps.append(Step([.update(from: object, to: object.json.removingReference(owner: owner.meta.uid))]))
+        steps.append(
+          Step([.update(from: object, to: object.json.removingReference(owner: owner.meta.uid))]))
       }
     }
     var adopted: [StoredObject] = []
@@ -33,7 +34,10 @@ struct ControllerRefManager {
       // The guard prevents an adoption by an owner that is being deleted.
       steps.append(
         Step(
-          [.update(from: object, to: object.json.addingReference(owner: .controller(owner, ownerKey)))],
+          [
+            .update(
+              from: object, to: object.json.addingReference(owner: .controller(owner, ownerKey)))
+          ],
           guards: [.unchanged(owner)]))
     }
     if !adopted.isEmpty {

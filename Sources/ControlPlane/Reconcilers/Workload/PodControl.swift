@@ -43,7 +43,9 @@ struct PodControl {
   /// Replaces the steps that would create an object that the owner's selector does not match with
   /// one warning. That happens if the selector uses a label that the controller sets itself. Such
   /// an object would be released and recreated forever.
-  func droppingUnselectedCreations(_ steps: [Step], by selector: LabelSelector, in view: ClusterView)
+  func droppingUnselectedCreations(
+    _ steps: [Step], by selector: LabelSelector, in view: ClusterView
+  )
     -> [Step]
   {
     let selected = steps.filter { step in
@@ -56,7 +58,8 @@ struct PodControl {
     let message =
       "Error creating: spec.selector uses a label that the controller sets itself. "
       + "Recreate \(owner.meta.name) with a selector that uses only your own labels."
-    return selected + ReconcilePlan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
+    return selected
+      + ReconcilePlan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
   }
 
   /// Returns the warning for a pod creation or deletion that the registry rejected.
@@ -66,7 +69,8 @@ struct PodControl {
       message: "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
   }
 
-  private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String) -> Step {
+  private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String) -> Step
+  {
     Step(
       [intent], guards: [.unchanged(owner)],
       event: PlannedEvent(regarding: owner, reason: reason, message: message))

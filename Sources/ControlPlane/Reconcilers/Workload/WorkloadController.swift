@@ -19,7 +19,8 @@ public protocol WorkloadController: Reconciler {
   /// Returns whether an object without a controller is a candidate for adoption. True by default.
   func mayAdopt(_ object: StoredObject) -> Bool
   /// Plans for an owner that exists, even if it is being deleted.
-  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
 }
 
 extension WorkloadController {
@@ -60,7 +61,9 @@ extension WorkloadController {
     return affected.filter { seen.insert($0.key).inserted }.map { .key($0.key) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     owner(at: key, in: view).map { plan(for: $0, in: view, context: &context) } ?? .nothing
   }
 

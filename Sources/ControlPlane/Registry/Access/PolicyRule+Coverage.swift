@@ -11,7 +11,9 @@ extension PolicyRule {
 
   /// Returns the parts of `requested` that `held` does not cover, as small rules: one group,
   /// resource and name, or one path, each with the missing verbs.
-  public static func uncoveredRules(from held: [PolicyRule], of requested: [PolicyRule]) -> [PolicyRule] {
+  public static func uncoveredRules(from held: [PolicyRule], of requested: [PolicyRule])
+    -> [PolicyRule]
+  {
     var missing: [PolicyRule] = []
     var budget = comparisonsMax
     func isCovered(_ rule: PolicyRule) -> Bool {

@@ -64,7 +64,9 @@ public struct PolicyRule: Hashable, Sendable {
     list.contains { $0.hasSameBytes(of: text) || $0 == "*" }
   }
 
-  private static func isMatchedByList(_ plural: String, _ subresource: String, _ list: [String]) -> Bool {
+  private static func isMatchedByList(_ plural: String, _ subresource: String, _ list: [String])
+    -> Bool
+  {
     if subresource.isEmpty { return has(plural, list) }
     let qualified = "\(plural)/\(subresource)"
     return has(qualified, list) || list.contains(exactly: "*/\(subresource)")

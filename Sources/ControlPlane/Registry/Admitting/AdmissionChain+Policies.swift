@@ -36,7 +36,9 @@ extension AdmissionChain {
   }
 
   /// Applies a mutating policy. Returns whether it has changed the object.
-  mutating func mutate(by policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ applyDefaults: Edit)
+  mutating func mutate(
+    by policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ applyDefaults: Edit
+  )
     throws(Rejection) -> Bool
   {
     guard let before = request.object, request.operation != .connect else { return false }
@@ -133,7 +135,8 @@ extension AdmissionChain {
   }
 
   /// Returns params as a client would read them, in the version that the policy specifies.
-  private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject?
+  private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(Rejection)
+    -> JSONObject?
   {
     guard let json = params?.versionedJSON, let kind else { return nil }
     return try converted(kind.custom?.normalizedFromStorage(json) ?? json, to: kind)

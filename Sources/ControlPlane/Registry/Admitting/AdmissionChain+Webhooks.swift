@@ -67,7 +67,9 @@ extension AdmissionChain {
       notes.auditAnnotations["mutation.webhook.admission.k8s.io/\(position)"] = record.text()
     }
     let failedOpenKey = "failed-open.mutation.webhook.admission.k8s.io/\(position)"
-    guard let patch = try Self.handleWebhookResponse(response, of: webhook, failedOpenKey: failedOpenKey, &notes),
+    guard
+      let patch = try Self.handleWebhookResponse(
+        response, of: webhook, failedOpenKey: failedOpenKey, &notes),
       var object = try patchedObject(by: patch, of: webhook)
     else { return false }
     try applyDefaults(&object)
@@ -76,7 +78,8 @@ extension AdmissionChain {
   }
 
   /// Returns nil if the patch changes nothing.
-  private func patchedObject(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject? {
+  private func patchedObject(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject?
+  {
     guard let version = try matchingVersion(for: webhook.filter) else { return nil }
     guard let original = try requestInVersion(version).request.object else {
       guard patch != "[]", patch != "null" else { return nil }
@@ -100,7 +103,9 @@ extension AdmissionChain {
     var responses: [(Webhook, WebhookResponse)] = []
     var missing: [WebhookCall] = []
     for webhook in view.admission.validating {
-      guard let call = try matchingRequest(webhook).map({ webhook.makeCall(about: $0) }) else { continue }
+      guard let call = try matchingRequest(webhook).map({ webhook.makeCall(about: $0) }) else {
+        continue
+      }
       if let response = server?.responses[call] {
         responses.append((webhook, response))
       } else {
@@ -112,7 +117,8 @@ extension AdmissionChain {
     for (index, (webhook, response)) in responses.enumerated() {
       let failedOpenKey = "failed-open.validating.webhook.admission.k8s.io/round_0_index_\(index)"
       do {
-        _ = try Self.handleWebhookResponse(response, of: webhook, failedOpenKey: failedOpenKey, &notes)
+        _ = try Self.handleWebhookResponse(
+          response, of: webhook, failedOpenKey: failedOpenKey, &notes)
       } catch {
         firstRejection = firstRejection ?? error
       }
@@ -156,7 +162,8 @@ extension AdmissionChain {
       return nil
     case .failed(let reason):
       throw .denied(
-        .internalError("failed calling webhook \(GoStringFormatting.quoted(webhook.name)): \(reason)"))
+        .internalError(
+          "failed calling webhook \(GoStringFormatting.quoted(webhook.name)): \(reason)"))
     }
   }
 }

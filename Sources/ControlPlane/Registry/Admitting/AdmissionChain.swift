@@ -33,7 +33,8 @@ public struct AdmissionChain {
     self.server = server
     let apiVersion = (request.object ?? request.oldObject)?["apiVersion"]?.string
     objectVersion =
-      view.servedVersions(of: request.resource).first { $0.apiVersion == apiVersion } ?? request.resource
+      view.servedVersions(of: request.resource).first { $0.apiVersion == apiVersion }
+      ?? request.resource
   }
 
   /// Mutates and validates a request whose object is not stored as such, for example a Scale or an
@@ -57,7 +58,9 @@ public struct AdmissionChain {
   /// Returns the version in which a webhook or policy matches the request, or nil if it does not
   /// match.
   func matchingVersion(for filter: RequestFilter) throws(Rejection) -> Kind? {
-    guard let version = filter.matchingVersion(for: request, among: view.servedVersions(of: request.resource)),
+    guard
+      let version = filter.matchingVersion(
+        for: request, among: view.servedVersions(of: request.resource)),
       filter.selectsObject(of: request)
     else { return nil }
     guard !filter.namespaceSelector.isEverything, let labels = try namespaceLabels() else {

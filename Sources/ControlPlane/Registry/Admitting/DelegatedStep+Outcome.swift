@@ -21,7 +21,8 @@ extension DelegatedStep {
         return
       }
       if code != 200 {
-        self = json["kind"] == "Status" ? .rejected(.denied(AdmissionDenial(status: json))) : unreadable
+        self =
+          json["kind"] == "Status" ? .rejected(.denied(AdmissionDenial(status: json))) : unreadable
       } else if json["isOutdated"] == true {
         self = .outdated
       } else {

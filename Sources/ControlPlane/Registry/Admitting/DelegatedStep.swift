@@ -77,7 +77,9 @@ extension DelegatedStep {
     /// Throws `Rejection.badRequest` for a body that no writer of this version sends.
     public init(_ body: Bytes, in view: ClusterView) throws(Rejection) {
       let json: JSONValue
-      do { json = try JSONValue(parsing: body) } catch { throw Self.malformedRequestError("\(error)") }
+      do { json = try JSONValue(parsing: body) } catch {
+        throw Self.malformedRequestError("\(error)")
+      }
       guard let writer = json["writer"]?.string, let list = json["intents"]?.array else {
         throw Self.malformedRequestError(
           json["writer"]?.string == nil
@@ -94,12 +96,14 @@ extension DelegatedStep {
       let read = try list.map { json throws(Rejection) in try Self.parseIntent(json, in: view) }
       let current = read.compactMap { $0 }
       guard Set(current.map(\.objectKind)).count == current.count else {
-        throw Self.malformedRequestError("the request must not change more than one object of the same kind")
+        throw Self.malformedRequestError(
+          "the request must not change more than one object of the same kind")
       }
       intents = current.count == read.count ? current : nil
     }
 
-    private static func parseIntent(_ json: JSONValue, in view: ClusterView) throws(Rejection) -> WriteIntent?
+    private static func parseIntent(_ json: JSONValue, in view: ClusterView) throws(Rejection)
+      -> WriteIntent?
     {
       guard case .object(let key)? = StoreKey(Bytes(json["key"]?.string ?? "")) else {
         throw malformedRequestError("the \"key\" field must be the storage key of an API object")
@@ -132,7 +136,8 @@ extension DelegatedStep {
       case ("bind", .pod) where json["value"]?.string?.isEmpty == false:
         return .bind(pod: old, node: json["value"]?.string ?? "")
       default:
-        throw malformedRequestError("the verb \(GoStringFormatting.quoted(verb)) is not supported for \(key.kind.plural)")
+        throw malformedRequestError(
+          "the verb \(GoStringFormatting.quoted(verb)) is not supported for \(key.kind.plural)")
       }
     }
 
@@ -142,7 +147,8 @@ extension DelegatedStep {
         propagation: json["propagationPolicy"]?.string.flatMap(DeleteOptions.Propagation.init))
       options.finalizerToRemove = json["droppedFinalizer"]?.string
       options.disruption = json["disruption"]?.object.map {
-        PodDisruptionReason(reason: $0["reason"]?.string ?? "", message: $0["message"]?.string ?? "")
+        PodDisruptionReason(
+          reason: $0["reason"]?.string ?? "", message: $0["message"]?.string ?? "")
       }
       return options
     }

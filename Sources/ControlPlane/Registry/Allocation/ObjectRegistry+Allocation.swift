@@ -164,7 +164,8 @@ struct ServiceAllocator {
       if index >= addresses.count {
         var free: String?
         for range in networks where free == nil {
-          free = ServiceRanges.findFreeAddress(in: range, isDefault: range == networks[0], &random) {
+          free = ServiceRanges.findFreeAddress(in: range, isDefault: range == networks[0], &random)
+          {
             isAllocated(address: $0)
               || [ranges.apiServerAddress, ranges.nameServerAddress].contains($0)
           }

@@ -76,7 +76,9 @@ public struct ServiceRanges: Equatable, Sendable {
   static func findFreeAddress(
     in range: IPRange, isDefault: Bool = true, _ random: inout PRNG, isAllocated: (String) -> Bool
   ) -> String? {
-    func addressText(_ index: Int) -> String { range.first.advanced(by: UInt128(index + 1)).description }
+    func addressText(_ index: Int) -> String {
+      range.first.advanced(by: UInt128(index + 1)).description
+    }
     let count = Int(min(range.serviceAddressCount, allocatableAddressesMax))
     let offset = count < 16 ? 0 : min(max(16, count / 16), 256)
     return findFreeIndex(count, reserved: offset, &random) {

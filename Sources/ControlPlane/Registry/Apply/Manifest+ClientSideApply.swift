@@ -16,12 +16,16 @@ extension Manifest {
   /// Returns the patch for the current object in the manifest's version: a merge patch for a custom
   /// kind, and otherwise a strategic merge patch.
   public func makePatch(for current: JSONObject) -> JSONObject {
-    let (type, written) = (Schema.kubernetes.type(of: served), LastAppliedAnnotation.annotated(json))
+    let (type, written) = (
+      Schema.kubernetes.type(of: served), LastAppliedAnnotation.annotated(json)
+    )
     // Nulls are preserved, because a null deletes the existing field.
     let desired =
-      type.map { written.copyingNullFields(in: $0.roundTripped(written, dropsNullEntries: true)) } ?? written
+      type.map { written.copyingNullFields(in: $0.roundTripped(written, dropsNullEntries: true)) }
+      ?? written
     return ThreeWayMerge.makePatch(
-      original: LastAppliedAnnotation.manifest(of: current), modified: desired, current: current, type: type)
+      original: LastAppliedAnnotation.manifest(of: current), modified: desired, current: current,
+      type: type)
   }
 
   /// Returns the warnings that kubectl would print.
@@ -44,7 +48,8 @@ extension JSONObject {
     for member in members {
       switch (member.value, other[member.name]) {
       case (.null, nil): result[member.name] = .null
-      case (let value, let otherValue?): result[member.name] = value.copyingNullFields(in: otherValue)
+      case (let value, let otherValue?):
+        result[member.name] = value.copyingNullFields(in: otherValue)
       case (_, nil): continue
       }
     }

@@ -86,7 +86,9 @@ public struct ManifestReader: Sendable {
       problems.append(ManifestProblem(source, path: "items", "expected a sequence of objects"))
       return
     }
-    for (index, item) in items.enumerated() { readDocument(item, source.elementSource(index, of: "items")) }
+    for (index, item) in items.enumerated() {
+      readDocument(item, source.elementSource(index, of: "items"))
+    }
   }
 
   private mutating func requireStringField(
@@ -169,7 +171,9 @@ public struct ManifestReader: Sendable {
   }
 
   /// Suggests adding or removing quotes: unquoted `on` and `8080` are not strings in YAML.
-  private static func quotingAdvice(on problem: SchemaProblem, _ source: Manifest.SourceText) -> String {
+  private static func quotingAdvice(on problem: SchemaProblem, _ source: Manifest.SourceText)
+    -> String
+  {
     guard case .wrongType(let expected, let found, _, _) = problem.reason,
       let value = source.positions.valueLocation(of: problem.path)
     else { return "" }

@@ -47,7 +47,8 @@ struct ManifestText: Sendable {
   /// Returns the token at a position, as written.
   func token(at position: TextPosition) -> String {
     var word = String.UnicodeScalarView()
-    for scalar in restOfLine(from: position).prefix(while: { !" \t,]}".unicodeScalars.contains($0) }) {
+    for scalar in restOfLine(from: position).prefix(while: { !" \t,]}".unicodeScalars.contains($0) }
+    ) {
       word.append(scalar)
     }
     return String(word)
@@ -71,7 +72,9 @@ struct ManifestText: Sendable {
       }
       for index in tokenStarts {
         let column = TextPosition(line: line, column: 1 + index - rest.startIndex)
-        if let cause = findLookalikeCharacter(in: rest[index...index], column, isName: false) { return cause }
+        if let cause = findLookalikeCharacter(in: rest[index...index], column, isName: false) {
+          return cause
+        }
       }
     }
     return nil
@@ -80,7 +83,8 @@ struct ManifestText: Sendable {
   /// Finds the cause of an unknown key.
   func cause(ofUnknownKeyAt position: TextPosition) -> RootCause? {
     let key = restOfLine(from: position).prefix { $0 != ":" }
-    return findUnrenderedTemplate(in: key, position) ?? findLookalikeCharacter(in: key, position, isName: true)
+    return findUnrenderedTemplate(in: key, position)
+      ?? findLookalikeCharacter(in: key, position, isName: true)
   }
 
   /// Finds the cause of an invalid value, searching to its last line. With `isName`, any non-ASCII
@@ -91,7 +95,9 @@ struct ManifestText: Sendable {
     for line in position.line...max(position.line, min(lastLine, position.line + Self.linesMax)) {
       let start = line == position.line ? position : TextPosition(line: line, column: 1)
       let rest = restOfLine(from: start)
-      if let cause = findUnrenderedTemplate(in: rest, start) ?? findLookalikeCharacter(in: rest, start, isName: isName) {
+      if let cause = findUnrenderedTemplate(in: rest, start)
+        ?? findLookalikeCharacter(in: rest, start, isName: isName)
+      {
         return cause
       }
     }

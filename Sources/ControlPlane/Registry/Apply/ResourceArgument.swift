@@ -37,7 +37,8 @@ public struct ResourceArgument: Equatable, Sendable {
         guard parts.count > 1 else { throw .mixed }
         guard parts.count == 2, !parts[1].isEmpty else { throw .noName(operand) }
         objects.append(
-          NamedResource(kind: try Self.resolveKind(String(parts[0]), in: table), name: String(parts[1])))
+          NamedResource(
+            kind: try Self.resolveKind(String(parts[0]), in: table), name: String(parts[1])))
       }
       self.objects = objects
       var seen: Set<Kind> = []
@@ -47,7 +48,8 @@ public struct ResourceArgument: Equatable, Sendable {
     var kinds: [Kind] = []
     for name in first.split(byte: ",") {
       let found =
-        name == "all" ? Self.kindsInAllCategory(in: table) : [try Self.resolveKind(String(name), in: table)]
+        name == "all"
+        ? Self.kindsInAllCategory(in: table) : [try Self.resolveKind(String(name), in: table)]
       for kind in found where !kinds.contains(kind) { kinds.append(kind) }
     }
     guard let kind = kinds.first else { throw .nothing }
@@ -105,5 +107,7 @@ extension Kind {
   /// The kind name in validation errors, such as `Deployment.apps` or `Pod`.
   public var qualifiedName: String { groupQualifiedName(name) }
 
-  private func groupQualifiedName(_ text: String) -> String { group.isEmpty ? text : "\(text).\(group)" }
+  private func groupQualifiedName(_ text: String) -> String {
+    group.isEmpty ? text : "\(text).\(group)"
+  }
 }

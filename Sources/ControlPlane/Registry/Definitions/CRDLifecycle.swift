@@ -20,7 +20,9 @@ public enum CRDLifecycle {
 
   private static let deletionsPerPlanMax = 500
 
-  public static func planDefinition(_ name: String, in view: ClusterView, at now: WallTime) -> ReconcilePlan {
+  public static func planDefinition(_ name: String, in view: ClusterView, at now: WallTime)
+    -> ReconcilePlan
+  {
     guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
       return .nothing
     }
@@ -53,7 +55,8 @@ public enum CRDLifecycle {
     let outcome = CRDNameAllocator(against: definition, in: group).resolveNames(for: definition)
     let before = definition.object.json
     var updated = AnyKind.Object(before)
-    for condition in approvalConditions(of: definition) + namingConditions(outcome, of: definition) {
+    for condition in approvalConditions(of: definition) + namingConditions(outcome, of: definition)
+    {
       updated.status.conditions.set(condition, at: now)
     }
     updated.status.json["acceptedNames"] = outcome.accepted.json
@@ -94,7 +97,8 @@ public enum CRDLifecycle {
     let type = "KubernetesAPIApprovalPolicyConformant"
     return [
       text.hasPrefix("unapproved")
-        ? .init(type, "False", "UnapprovedAnnotation", "not approved: \(GoStringFormatting.quoted(text))")
+        ? .init(
+          type, "False", "UnapprovedAnnotation", "not approved: \(GoStringFormatting.quoted(text))")
         : .init(type, "True", "ApprovedAnnotation", "approved in \(text)")
     ]
   }
@@ -141,7 +145,9 @@ public enum CRDLifecycle {
       }
       // Wait for the dependents of the deleted objects. The garbage collector needs the CRD to
       // recognize that their owners are deleted.
-      guard view.orphans(of: kind).isEmpty else { return ReconcilePlan(requeueAfter: .milliseconds(100)) }
+      guard view.orphans(of: kind).isEmpty else {
+        return ReconcilePlan(requeueAfter: .milliseconds(100))
+      }
     }
     json.editMember("metadata") {
       $0["finalizers"] = .strings(object.meta.finalizers.filter { $0 != finalizer })

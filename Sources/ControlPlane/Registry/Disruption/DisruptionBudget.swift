@@ -21,7 +21,9 @@ public struct DisruptionBudget: Sendable {
   }
 
   /// Finds the budgets that select any of these pods, which must be in one namespace.
-  public static func budgetsCovering(_ pods: [StoredObject], in view: ClusterView) -> [DisruptionBudget] {
+  public static func budgetsCovering(_ pods: [StoredObject], in view: ClusterView)
+    -> [DisruptionBudget]
+  {
     guard let namespace = pods.first?.objectKey?.namespace else { return [] }
     let budgets = Set(pods.map(\.meta.labels)).flatMap {
       view.objects(.podDisruptionBudget, in: namespace, selecting: $0)
@@ -48,7 +50,8 @@ public struct DisruptionBudget: Sendable {
 
   /// Sets how many pods may be evicted, and the corresponding condition.
   public mutating func setAllowedDisruptions(_ count: Int64, at now: WallTime) {
-    setAllowedCountAndCondition(count, reason: count > 0 ? "SufficientPods" : "InsufficientPods", message: "", at: now)
+    setAllowedCountAndCondition(
+      count, reason: count > 0 ? "SufficientPods" : "InsufficientPods", message: "", at: now)
   }
 
   /// Allows no eviction, because the pods cannot be counted.
@@ -56,7 +59,9 @@ public struct DisruptionBudget: Sendable {
     setAllowedCountAndCondition(0, reason: "SyncFailed", message: message, at: now)
   }
 
-  private mutating func setAllowedCountAndCondition(_ count: Int64, reason: String, message: String, at now: WallTime) {
+  private mutating func setAllowedCountAndCondition(
+    _ count: Int64, reason: String, message: String, at now: WallTime
+  ) {
     var condition = Condition(Self.conditionType, count > 0 ? "True" : "False", reason, message)
     condition.observedGeneration = status.observedGeneration
     status.disruptionsAllowed = count

@@ -55,7 +55,9 @@ public enum VoluntaryEviction {
   }
 
   /// Returns how many consecutive evictions the budget allows now.
-  public static func allowedEvictionCount(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
+  public static func allowedEvictionCount(of budget: DisruptionBudget, in view: ClusterView)
+    -> Int64
+  {
     guard (try? checkStatusAllowsEviction(of: budget)) != nil else { return 0 }
     let healthy = Int64(budget.pods(in: view).count(where: DisruptionBudget.isHealthy))
     return max(

@@ -19,13 +19,16 @@ public enum DefaultPodSecurity {
   }
 
   /// Rejects the label if its value is invalid, or on a namespace where it would have no effect.
-  static func validateDefaultLevelLabel(_ namespace: JSONObject, replacing old: StoredObject?) throws(Rejection) {
+  static func validateDefaultLevelLabel(_ namespace: JSONObject, replacing old: StoredObject?)
+    throws(Rejection)
+  {
     let meta = ObjectMeta(of: namespace)
     guard let text = meta.labels[label], text != old?.meta.labels[label],
       meta.name != key.name || SecurityStandard.Level(rawValue: text) == nil
     else { return }
     let error = FieldError(
-      path: "metadata.labels[\(label)]", type: .invalid, value: GoStringFormatting.goSyntax(.string(text)),
+      path: "metadata.labels[\(label)]", type: .invalid,
+      value: GoStringFormatting.goSyntax(.string(text)),
       detail: "must be one of privileged, baseline, restricted, on the namespace \(key.name)")
     throw .invalid(.namespace, name: meta.name, [error])
   }

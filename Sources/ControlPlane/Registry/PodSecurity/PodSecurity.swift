@@ -77,7 +77,9 @@ enum PodSecurity {
     let new = StoredObject(
       key: .object(ObjectKey(.namespace, name: name)), json: namespace, createRevision: 0,
       modRevision: 0)
-    let (labels, before) = (PodSecurityLabels(of: new, in: view), PodSecurityLabels(of: old, in: view))
+    let (labels, before) = (
+      PodSecurityLabels(of: new, in: view), PodSecurityLabels(of: old, in: view)
+    )
     guard labels.errors.isEmpty || labels.errors == before.errors else {
       throw .invalid(.namespace, name: name, labels.errors)
     }

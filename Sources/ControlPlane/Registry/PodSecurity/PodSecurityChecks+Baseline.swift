@@ -8,10 +8,12 @@ extension PodSecurityChecks {
   var baseline: [Violation?] {
     let isRestricted = standard.level == .restricted
     return [
-      appArmor, isRestricted && standard.isAtLeastMinorVersion(22) ? nil : capabilities, hostNamespaces,
+      appArmor, isRestricted && standard.isAtLeastMinorVersion(22) ? nil : capabilities,
+      hostNamespaces,
       isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged,
       isRelaxedForUserNamespace && !isRestricted ? nil : procMount, seLinux,
-      !standard.isAtLeastMinorVersion(19) ? seccompAnnotations : isRestricted ? nil : seccomp, sysctls,
+      !standard.isAtLeastMinorVersion(19) ? seccompAnnotations : isRestricted ? nil : seccomp,
+      sysctls,
       hostProcess, processRuntime,
     ]
   }
@@ -25,7 +27,9 @@ extension PodSecurityChecks {
   }
 
   private var appArmor: Violation? {
-    var (names, values) = findForbiddenSettings(of: \.appArmorProfile?.type) { !Self.isConfiningProfileType($0) }
+    var (names, values) = findForbiddenSettings(of: \.appArmorProfile?.type) {
+      !Self.isConfiningProfileType($0)
+    }
     let annotated = annotations.filter { annotation in
       let profile = annotation.value
       return annotation.name.hasPrefix(AppArmorAnnotation.prefix)
@@ -33,7 +37,8 @@ extension PodSecurityChecks {
     }
     if !annotated.isEmpty { names.append(Self.pluralize("annotation", annotated.count)) }
     guard !names.isEmpty else { return nil }
-    let profiles = Self.sortedDistinctStrings(values) + annotated.map(Self.formatAnnotation).sorted()
+    let profiles =
+      Self.sortedDistinctStrings(values) + annotated.map(Self.formatAnnotation).sorted()
     return Violation(
       Self.pluralize("forbidden AppArmor profile", profiles.count),
       "\(names.joined(separator: " and ")) must not set AppArmor profile type to "
@@ -106,20 +111,23 @@ extension PodSecurityChecks {
     return describeContainers { !hosts($0).isEmpty }.map {
       Violation(
         "probe or lifecycle host",
-        "\($0) must not set the host to \(Self.quotedList(Self.sortedDistinctStrings(containers.flatMap(hosts))))")
+        "\($0) must not set the host to \(Self.quotedList(Self.sortedDistinctStrings(containers.flatMap(hosts))))"
+      )
     }
   }
 
   /// Builds the violation for the pod or containers that set a field, or returns nil if there are
   /// none.
-  func forbiddenSettingViolation(_ names: [String], _ setting: String, reason: String) -> Violation? {
+  func forbiddenSettingViolation(_ names: [String], _ setting: String, reason: String) -> Violation?
+  {
     guard !names.isEmpty else { return nil }
     return Violation(reason, "\(names.joined(separator: " and ")) must not set \(setting)")
   }
 
   private var privileged: Violation? {
     forbiddenSettingViolation(
-      findForbiddenSettings(of: \.privileged) { $0 == true }.names, "securityContext.privileged=true",
+      findForbiddenSettings(of: \.privileged) { $0 == true }.names,
+      "securityContext.privileged=true",
       reason: "privileged")
   }
 
@@ -150,9 +158,12 @@ extension PodSecurityChecks {
   }
 
   var seccomp: Violation? {
-    let (names, values) = findForbiddenSettings(of: \.seccompProfile?.type) { !Self.isConfiningProfileType($0) }
+    let (names, values) = findForbiddenSettings(of: \.seccompProfile?.type) {
+      !Self.isConfiningProfileType($0)
+    }
     return forbiddenSettingViolation(
-      names, "securityContext.seccompProfile.type to \(Self.quotedList(Self.sortedDistinctStrings(values)))",
+      names,
+      "securityContext.seccompProfile.type to \(Self.quotedList(Self.sortedDistinctStrings(values)))",
       reason: "seccompProfile")
   }
 

@@ -24,7 +24,9 @@ extension PodSecurityChecks {
   }
 
   private var undroppedCapabilities: Violation? {
-    let notDropping = describeContainers { $0.securityContext?.capabilities?.drop.contains("ALL") != true }
+    let notDropping = describeContainers {
+      $0.securityContext?.capabilities?.drop.contains("ALL") != true
+    }
     let details = [
       notDropping.map { "\($0) must set securityContext.capabilities.drop=[\"ALL\"]" },
       describeAddedCapabilities(beyond: ["NET_BIND_SERVICE"]),
@@ -56,11 +58,14 @@ extension PodSecurityChecks {
     let reason = "runAsNonRoot != true"
     let explicit = findForbiddenSettings(of: \.runAsNonRoot) { $0 == false }.names
     return forbiddenSettingViolation(explicit, "securityContext.runAsNonRoot=false", reason: reason)
-      ?? missingSettingViolation(\.runAsNonRoot, "securityContext.runAsNonRoot=true", reason: reason)
+      ?? missingSettingViolation(
+        \.runAsNonRoot, "securityContext.runAsNonRoot=true", reason: reason)
   }
 
   private var rootUser: Violation? {
-    forbiddenSettingViolation(findForbiddenSettings(of: \.runAsUser) { $0 == 0 }.names, "runAsUser=0", reason: "runAsUser=0")
+    forbiddenSettingViolation(
+      findForbiddenSettings(of: \.runAsUser) { $0 == 0 }.names, "runAsUser=0", reason: "runAsUser=0"
+    )
   }
 
   private var missingSeccomp: Violation? {

@@ -33,7 +33,9 @@ struct PodSecurityChecks {
   }
 
   /// Whether the standard exempts the pod from some controls, because it has a user namespace.
-  var isRelaxedForUserNamespace: Bool { spec.hostUsers == false && standard.isAtLeastMinorVersion(35) }
+  var isRelaxedForUserNamespace: Bool {
+    spec.hostUsers == false && standard.isAtLeastMinorVersion(35)
+  }
 
   /// The pod's security context, viewed as a container's so that both can be checked alike.
   var podContext: CoreV1.SecurityContext { .init(value: spec.securityContext?.value) }

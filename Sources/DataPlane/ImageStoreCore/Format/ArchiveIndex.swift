@@ -31,7 +31,8 @@ public enum ArchiveIndex {
       Platform.host.compatibilityRank(ofEntry: $0) ?? .max <= Platform.unspecifiedRank
     }
     let runnable =
-      native.isEmpty ? images.filter { Platform.host.compatibilityRank(ofEntry: $0) != nil } : native
+      native.isEmpty
+      ? images.filter { Platform.host.compatibilityRank(ofEntry: $0) != nil } : native
     return try (runnable.isEmpty ? images : runnable).map { entry throws(ImageError) in
       let names = [containerdName, ociName].compactMap { entry["annotations"]?[$0]?.string }
       return ImageEntry(
@@ -52,7 +53,9 @@ public enum ArchiveIndex {
   public static func path(of blob: BlobDescriptor) -> String { "blobs/sha256/" + blob.digest.hex }
 
   /// An image to write to an archive. `blob` refers to its manifest.
-  public typealias ExportedImage = (name: ImageReference, blob: BlobDescriptor, manifest: ImageManifest)
+  public typealias ExportedImage = (
+    name: ImageReference, blob: BlobDescriptor, manifest: ImageManifest
+  )
 
   /// Returns the index files that make an archive readable in both formats.
   public static func indexFiles(for images: [ExportedImage]) -> [(path: String, contents: Bytes)] {

@@ -35,7 +35,9 @@ public struct ImageConfiguration: Sendable {
     if let type = document["rootfs"]?["type"]?.string, type != "layers" {
       throw .malformed(Self.subject, reason: "its rootfs.type is \(type), expected \"layers\"")
     }
-    let digests = (document["rootfs"]?.stringArrayField("diff_ids") ?? []).compactMap { ContentDigest($0) }
+    let digests = (document["rootfs"]?.stringArrayField("diff_ids") ?? []).compactMap {
+      ContentDigest($0)
+    }
     guard digests.count == manifest.layers.count else {
       throw .malformed(
         Self.subject, reason: "it has \(digests.count) diff_ids for \(manifest.layers.count) layers"
@@ -45,7 +47,8 @@ public struct ImageConfiguration: Sendable {
   }
 
   /// Returns the information that containers need to use a stored image.
-  public func makeLocalImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String) -> LocalImage
+  public func makeLocalImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String)
+    -> LocalImage
   {
     let defaults = document["config"] ?? .null
     var image = LocalImage(id: stored.id.description)

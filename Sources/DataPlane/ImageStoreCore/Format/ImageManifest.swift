@@ -29,7 +29,9 @@ public struct ImageManifest: Equatable, Sendable {
     "application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json",
   ]
 
-  public static func parse(_ bytes: Bytes, for platform: Platform) throws(ImageError) -> ManifestOrIndex {
+  public static func parse(_ bytes: Bytes, for platform: Platform) throws(ImageError)
+    -> ManifestOrIndex
+  {
     let subject = "the manifest"
     let document = try JSONValue(bytes, as: subject)
     guard document["schemaVersion"]?.int64 == 2 else {
@@ -75,7 +77,9 @@ public struct ImageManifest: Equatable, Sendable {
     among entries: [JSONValue], for platform: Platform
   ) throws(ImageError) -> BlobDescriptor {
     let entries = entries.filter(isImage)
-    let ranked = entries.compactMap { entry in platform.compatibilityRank(ofEntry: entry).map { (entry, $0) } }
+    let ranked = entries.compactMap { entry in
+      platform.compatibilityRank(ofEntry: entry).map { (entry, $0) }
+    }
     guard let best = ranked.min(by: { $0.1 < $1.1 }) else {
       // An index lists attestations with the operating system "unknown".
       let available = entries.compactMap { $0["platform"].flatMap(Platform.init) }

@@ -44,7 +44,11 @@ extension JSONValue {
   }
 
   /// Returns the strings of an array member, or an empty array if it is missing or `null`.
-  func stringArrayField(_ name: String) -> [String] { self[name]?.array?.compactMap(\.string) ?? [] }
+  func stringArrayField(_ name: String) -> [String] {
+    self[name]?.array?.compactMap(\.string) ?? []
+  }
 
-  func digestField(_ name: String) -> ContentDigest? { self[name]?.string.flatMap { ContentDigest($0) } }
+  func digestField(_ name: String) -> ContentDigest? {
+    self[name]?.string.flatMap { ContentDigest($0) }
+  }
 }

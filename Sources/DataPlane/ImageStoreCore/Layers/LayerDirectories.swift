@@ -47,7 +47,9 @@ public struct LayerDirectories: Equatable, Sendable {
     properties = all
   }
 
-  public subscript(path: TarPath) -> DirectoryProperties { properties[path] ?? DirectoryProperties() }
+  public subscript(path: TarPath) -> DirectoryProperties {
+    properties[path] ?? DirectoryProperties()
+  }
 
   public var encoded: Bytes {
     let records = properties.keys.sorted().map { path -> JSONValue in

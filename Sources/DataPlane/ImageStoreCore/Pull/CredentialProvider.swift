@@ -23,7 +23,9 @@ public struct CredentialProvider: Sendable {
   private static let versions = ["v1", "v1beta1", "v1alpha1"]
 
   /// Parses the providers of a `CredentialProviderConfig` in YAML or JSON.
-  public static func parseProviders(in text: Bytes, file: String) throws(ImageError) -> [CredentialProvider] {
+  public static func parseProviders(in text: Bytes, file: String) throws(ImageError)
+    -> [CredentialProvider]
+  {
     do {
       let root = Setting(try YAMLDocument.documents(in: text).first?.value)
       try root.rejectKeysOtherThan("apiVersion", "kind", "providers")
@@ -38,13 +40,16 @@ public struct CredentialProvider: Sendable {
   }
 
   private init(_ setting: Setting) throws(SettingError) {
-    try setting.rejectKeysOtherThan("name", "matchImages", "defaultCacheDuration", "apiVersion", "args", "env")
+    try setting.rejectKeysOtherThan(
+      "name", "matchImages", "defaultCacheDuration", "apiVersion", "args", "env")
     name = try setting["name"].string()
     guard !["", ".", ".."].contains(name), !name.contains(byte: "/") else {
       throw setting["name"].expectationError("the file name of an executable, without a directory")
     }
     patterns = try setting["matchImages"].strings().map(PullSecrets.normalizedRegistryKey)
-    guard !patterns.isEmpty else { throw setting["matchImages"].expectationError("a non-empty list") }
+    guard !patterns.isEmpty else {
+      throw setting["matchImages"].expectationError("a non-empty list")
+    }
     apiVersion = try setting["apiVersion"].parseChoice(
       Self.versions.map { "credentialprovider.kubelet.k8s.io/" + $0 })
     defaultCacheDuration = try setting["defaultCacheDuration"].parseDuration()
@@ -69,7 +74,9 @@ public struct CredentialProvider: Sendable {
   }
 
   /// Parses the provider's standard output. Errors do not repeat it, since it contains passwords.
-  public func parseResponse(_ output: Bytes, for image: ImageReference) throws(ImageError) -> Response {
+  public func parseResponse(_ output: Bytes, for image: ImageReference) throws(ImageError)
+    -> Response
+  {
     let root = Setting(JSONValue(lenient: output))
     guard root.value.object != nil else {
       throw .malformed("the response", reason: "it is not a JSON object")
@@ -129,7 +136,9 @@ public struct ProvidedCredentials: Sendable {
 
 extension Setting {
   fileprivate func parseChoice(_ choices: [String]) throws(Failure) -> String {
-    try convertValue(choices.joined(separator: " or ")) { value in choices.first { $0 == value.string } }
+    try convertValue(choices.joined(separator: " or ")) { value in
+      choices.first { $0 == value.string }
+    }
   }
 
   fileprivate func parseDuration() throws(Failure) -> Duration {

@@ -28,7 +28,9 @@ public struct PullPlan: Sendable {
     let endpoints = settings.endpoints(of: name.registry)
     for endpoint in endpoints {
       let path = settings.repositoryPath(of: name, at: endpoint)
-      func makeRoute(_ credential: RegistryCredential?, isSecret: Bool = false) -> EndpointWithCredential {
+      func makeRoute(_ credential: RegistryCredential?, isSecret: Bool = false)
+        -> EndpointWithCredential
+      {
         EndpointWithCredential(
           name: name, endpoint: endpoint, path: path, secret: isSecret ? credential : nil,
           credential: credential, hasFallback: endpoint != endpoints.last)

@@ -16,7 +16,9 @@ public struct PullSecrets: Sendable {
     // In descending order, a longer path comes before its prefix, and a literal name before a
     // wildcard.
     entries = members.compactMap { member in
-      RegistryCredential(member.value).map { (key: Self.normalizedRegistryKey(member.name), credential: $0) }
+      RegistryCredential(member.value).map {
+        (key: Self.normalizedRegistryKey(member.name), credential: $0)
+      }
     }.sorted { $0.key > $1.key }
   }
 
@@ -25,8 +27,10 @@ public struct PullSecrets: Sendable {
   /// The credentials to try for any of these names of a repository, the most specific first.
   func credentials(for repositories: [String]) -> [RegistryCredential] {
     var seen: Set<RegistryCredential> = []
-    return entries.filter { entry in repositories.contains { Self.registryKey(entry.key, matches: $0) } }
-      .map(\.credential).filter { seen.insert($0).inserted }
+    return entries.filter { entry in
+      repositories.contains { Self.registryKey(entry.key, matches: $0) }
+    }
+    .map(\.credential).filter { seen.insert($0).inserted }
   }
 
   /// Turns `https://index.docker.io/v1/` into `docker.io/`.

@@ -54,7 +54,8 @@ public struct RegistryFetch: Sendable {
 
   /// With `isHead`, only the header fields of the resource are requested.
   public init(
-    _ resource: Resource, on route: PullPlan.EndpointWithCredential, authorization: String?, isHead: Bool = false
+    _ resource: Resource, on route: PullPlan.EndpointWithCredential, authorization: String?,
+    isHead: Bool = false
   ) throws(ImageError) {
     guard ImageReference.isRepositoryPath(route.path) else {
       throw .invalidName(route.path, reason: "check the rewrite rules in registries.yaml")
@@ -113,7 +114,7 @@ public struct RegistryFetch: Sendable {
   }
 
   /// Returns the offset in the content at which the response body starts. Returns nil if the body
-  /// is not content; pass such a response to `received`.
+  /// is not content; pass such a response to `handleResponse`.
   public func contentOffset(_ status: StatusCode, _ fields: HeaderFields) -> Int64? {
     guard realm == nil else { return nil }
     if status == .ok { return 0 }
@@ -133,7 +134,8 @@ public struct RegistryFetch: Sendable {
     case 301, 302, 303, 307, 308:
       redirects += 1
       guard redirects <= Self.redirectsMax else { throw makeConnectionError("too many redirects") }
-      try followRedirect(to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
+      try followRedirect(
+        to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
       return .zero
     case 401 where !wasChallenged:
       if try prepareChallengeResponse(to: fields.values(of: "www-authenticate")) { return .zero }
@@ -202,7 +204,9 @@ public struct RegistryFetch: Sendable {
     (url, realm, wasChallenged, redirects) = (resourceURL, nil, false, 0)
   }
 
-  private mutating func followRedirect(to location: String, allowsHTTP: Bool = false) throws(ImageError) {
+  private mutating func followRedirect(to location: String, allowsHTTP: Bool = false)
+    throws(ImageError)
+  {
     guard !location.isEmpty, let next = URL(web: location, relativeTo: url) else {
       throw makeConnectionError("the server redirected to an invalid URL")
     }
@@ -230,9 +234,11 @@ public struct RegistryFetch: Sendable {
     return authorizationHeader != nil && challenges.contains { $0.scheme == "basic" }
   }
 
-  private mutating func prepareTokenRequest(_ challenge: AuthenticationChallenge) throws(ImageError) {
+  private mutating func prepareTokenRequest(_ challenge: AuthenticationChallenge) throws(ImageError)
+  {
     guard let realmURL = challenge.parameters["realm"] else {
-      throw makeConnectionError("the server requires a token but did not specify the token service URL (realm)")
+      throw makeConnectionError(
+        "the server requires a token but did not specify the token service URL (realm)")
     }
     let scopes = challenge.parameters["scope"] ?? "repository:\(route.path):pull"
     let service = challenge.parameters["service"].map { [("service", $0)] } ?? []

@@ -120,7 +120,8 @@ public struct RegistrySettings: Sendable {
 
   /// Returns the canonical `host:port` for a key in the file, which may also be a URL.
   private static func canonicalHostPort(_ name: String) -> String {
-    name == "_default" ? "*" : ImageReference.canonicalHost(registry: URL(web: name)?.authority ?? name)
+    name == "_default"
+      ? "*" : ImageReference.canonicalHost(registry: URL(web: name)?.authority ?? name)
   }
 }
 
@@ -199,7 +200,8 @@ extension RegistrySettings {
       try setting[name].value == "" ? nil : setting[name].ifPresent?.string()
     }
     let tls = try TLSOptions(
-      trustedFile: optionalFilePath("ca_file"), certificateFile: optionalFilePath("cert_file"), keyFile: optionalFilePath("key_file"),
+      trustedFile: optionalFilePath("ca_file"), certificateFile: optionalFilePath("cert_file"),
+      keyFile: optionalFilePath("key_file"),
       skipsVerification: setting["insecure_skip_verify"].ifPresent?.bool() ?? false)
     guard (tls.certificateFile == nil) == (tls.keyFile == nil) else {
       throw SettingError(path: setting.path, "must set both cert_file and key_file, or neither")

@@ -33,13 +33,15 @@ struct TarHeader {
     let (storedChecksum, sum) = (parseNumericField(FieldRange.checksum), Self.checksum(of: block))
     guard storedChecksum == sum || storedChecksum == sum - 256 * Int64(block.count { $0 >= 0x80 })
     else {
-      throw .malformedTar("a header has an invalid checksum; the file is corrupt or is not in tar format")
+      throw .malformedTar(
+        "a header has an invalid checksum; the file is corrupt or is not in tar format")
     }
   }
 
   /// Returns the sum of the bytes, with the checksum field counted as spaces.
   static func checksum(of block: [UInt8]) -> Int64 {
-    block.reduce(0) { $0 + Int64($1) } + block[FieldRange.checksum].reduce(0) { $0 + 32 - Int64($1) }
+    block.reduce(0) { $0 + Int64($1) }
+      + block[FieldRange.checksum].reduce(0) { $0 + 32 - Int64($1) }
   }
 
   /// Returns the number of zero bytes that pad `size` to a multiple of the block size.
@@ -50,7 +52,9 @@ struct TarHeader {
   /// Reads the entry. The preceding PAX `records` override the fields of the block.
   func parseEntry(with all: [Bytes: Bytes]) throws(ImageError) -> TarEntry {
     let records = all.filter { !$0.value.isEmpty }
-    let prefix = block[FieldRange.magic].elementsEqual(Self.ustarMagic) ? textField(FieldRange.prefix) : Bytes()
+    let prefix =
+      block[FieldRange.magic].elementsEqual(Self.ustarMagic)
+      ? textField(FieldRange.prefix) : Bytes()
     let name =
       (records["GNU.sparse.name"] ?? records["path"])?.beforeZero
       ?? Bytes(joining: [prefix, "/", textField(FieldRange.name)])
@@ -62,22 +66,33 @@ struct TarHeader {
       mode: try parseNonNegativeNumber(FieldRange.mode) & 0o7777,
       user: try parseNonNegativeNumber(FieldRange.user, or: records["uid"]),
       group: try parseNonNegativeNumber(FieldRange.group, or: records["gid"]))
-    entry.modified = records["mtime"].flatMap(Self.parsePAXTime) ?? .seconds(parseNumericField(FieldRange.modified) ?? 0)
+    entry.modified =
+      records["mtime"].flatMap(Self.parsePAXTime)
+      ?? .seconds(parseNumericField(FieldRange.modified) ?? 0)
     for (key, value) in all where key.hasPrefix(Self.attributePrefix) {
       entry.attributes[key.dropFirst(Self.attributePrefix.count)] = value
     }
     return entry
   }
 
-  private func entryKind(of name: Bytes, _ records: [Bytes: Bytes]) throws(ImageError) -> TarEntry.Kind {
+  private func entryKind(of name: Bytes, _ records: [Bytes: Bytes]) throws(ImageError)
+    -> TarEntry.Kind
+  {
     let link = records["linkpath"]?.beforeZero ?? textField(FieldRange.link)
     switch type {
     case "\0" where name.array.last == UInt8(ascii: "/"), "5": return .directory
-    case "\0", "0", "7": return .file(sizeBytes: try parseNonNegativeNumber(FieldRange.size, or: records["size"]))
+    case "\0", "0", "7":
+      return .file(sizeBytes: try parseNonNegativeNumber(FieldRange.size, or: records["size"]))
     case "1": return .hardLink(to: TarPath(bytes: link))
     case "2": return .symbolicLink(to: link)
-    case "3": return try .characterDevice(major: parseNonNegativeNumber(FieldRange.major), minor: parseNonNegativeNumber(FieldRange.minor))
-    case "4": return try .blockDevice(major: parseNonNegativeNumber(FieldRange.major), minor: parseNonNegativeNumber(FieldRange.minor))
+    case "3":
+      return try .characterDevice(
+        major: parseNonNegativeNumber(FieldRange.major),
+        minor: parseNonNegativeNumber(FieldRange.minor))
+    case "4":
+      return try .blockDevice(
+        major: parseNonNegativeNumber(FieldRange.major),
+        minor: parseNonNegativeNumber(FieldRange.minor))
     case "6": return .fifo
     case "S":
       throw .malformedTar(
@@ -125,5 +140,7 @@ extension Bytes {
 }
 
 extension ImageError {
-  static func malformedTar(_ reason: String) -> ImageError { .malformed("the tar archive", reason: reason) }
+  static func malformedTar(_ reason: String) -> ImageError {
+    .malformed("the tar archive", reason: reason)
+  }
 }

@@ -49,7 +49,9 @@ public struct TarReader: Sendable {
           try parseHeader(block, &events)
         }
       case .extended(let type, let size):
-        if let text = accumulateBytes(size, from: &input) { try parseExtendedHeader(text, type: type) }
+        if let text = accumulateBytes(size, from: &input) {
+          try parseExtendedHeader(text, type: type)
+        }
       case .sparseMap(let size, let stored):
         guard let block = accumulateBytes(TarHeader.blockBytes, from: &input) else { break }
         let rest = stored - Int64(block.count)

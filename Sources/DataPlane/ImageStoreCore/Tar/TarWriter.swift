@@ -22,7 +22,10 @@ public enum TarWriter {
   public static func fileHeaderAndPadding(
     _ path: TarPath, sizeBytes: Int64, mode: UInt32
   ) -> (header: Bytes, padding: Bytes) {
-    (encodeHeader(path.description, type: "0", mode: mode, size: sizeBytes), padding(after: sizeBytes))
+    (
+      encodeHeader(path.description, type: "0", mode: mode, size: sizeBytes),
+      padding(after: sizeBytes)
+    )
   }
 
   private static func padding(after size: Int64) -> Bytes {

@@ -38,7 +38,8 @@ final class APIServerClient {
   func requestToken(
     _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
   ) {
-    sendAndParse(request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
+    sendAndParse(
+      request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
   }
 
   /// Reads the data of a Secret. `completion` is always called asynchronously.
@@ -46,7 +47,8 @@ final class APIServerClient {
     _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
   ) {
     let request = SecretRequest(key)
-    sendAndParse(request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
+    sendAndParse(
+      request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
   }
 
   private func sendAndParse<Value>(

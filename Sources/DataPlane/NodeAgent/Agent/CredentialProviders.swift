@@ -36,7 +36,9 @@ public struct CredentialProviders: Sendable {
     self.binDirectory = binDirectory
   }
 
-  private static func readConfigurationFiles(_ path: String) throws(ImageError) -> [(file: String, text: Bytes)] {
+  private static func readConfigurationFiles(_ path: String) throws(ImageError) -> [(
+    file: String, text: Bytes
+  )] {
     do throws(Errno) {
       guard Files.exists(path + "/.") else { return [(path, try Files.read(path))] }
       var files: [(file: String, text: Bytes)] = []
@@ -79,7 +81,8 @@ public struct CredentialProviders: Sendable {
     let overridden = provider.environment.map(variableName)
     program.environment =
       Machine.environment.filter { !overridden.contains(variableName($0)) } + provider.environment
-    let run = try SubprocessResult(program, input: provider.encodeRequest(for: image), timeout: Self.timeout)
+    let run = try SubprocessResult(
+      program, input: provider.encodeRequest(for: image), timeout: Self.timeout)
     guard run.hasSucceeded else { throw HostFailure(run.errorSummary) }
     return try provider.parseResponse(run.output, for: image)
   }

@@ -14,8 +14,9 @@ struct HostStepExecutor: Sendable {
         return .addresses(try network.attach(directory, spec, in: sandbox))
       case .writeVolumes(let contents, let sandbox):
         try VolumeDirectories(directory).ensure(contents, in: sandbox)
-        let outcomes = try contents.signals.map(VolumeChangeSignaller(pod: directory).deliver).compactMap(
-          \.self)
+        let outcomes = try contents.signals.map(VolumeChangeSignaller(pod: directory).deliver)
+          .compactMap(
+            \.self)
         if !outcomes.isEmpty { return .signalled(outcomes) }
       case .measureStorage(let limits):
         if let excess = VolumeDirectories(directory).limitViolation(over: limits) {
@@ -29,11 +30,14 @@ struct HostStepExecutor: Sendable {
     }
   }
 
-  private func removeResources(_ part: HostOperation.ResourceKind, in directory: PodDirectory) throws(HostFailure) {
+  private func removeResources(_ part: HostOperation.ResourceKind, in directory: PodDirectory)
+    throws(HostFailure)
+  {
     switch part {
     case .containers:
       try ContainerCleanup.removeAllContainers(directory)
-      try PersistentWritableLayers(node: NodeDirectory(containing: directory)).removeIfEvicted(directory)
+      try PersistentWritableLayers(node: NodeDirectory(containing: directory)).removeIfEvicted(
+        directory)
       try DeviceAllocator.releaseDevices(directory)
     case .network: try network.detach(directory)
     case .volumes:

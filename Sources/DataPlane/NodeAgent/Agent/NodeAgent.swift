@@ -10,12 +10,12 @@ public import StoreClient
 /// The node agent, Keelson's counterpart of the kubelet. It runs one `AgentCore` on a real host and
 /// performs its I/O: files, directory watches, supervisor processes and connections.
 ///
-///     StoreCaller --------\                 /--> StoreCaller
-///     ProcessRuntime ------+--> AgentCore --+--> ProcessRuntime
-///     PrerequisiteRunner --|                |--> PrerequisiteRunner
-///     PressureMonitor -----|                |--> PressureMonitor
-///     PolicyEnforcer ------|                |--> PolicyEnforcer
-///     reportNode() -------/                  \--> lease file, session file, log
+///     StoreCaller -----------\                 /--> StoreCaller
+///     ProcessRuntime ---------+--> AgentCore --+--> ProcessRuntime
+///     PodPrerequisiteRunner --|                |--> PodPrerequisiteRunner
+///     PressureMonitor --------|                |--> PressureMonitor
+///     NetworkPolicyEnforcer --|                |--> NetworkPolicyEnforcer
+///     reportNodeStatus() ----/                  \--> lease file, session file, log
 ///
 /// All methods must be called on the loop's thread.
 public final class NodeAgent {
@@ -182,7 +182,9 @@ public final class NodeAgent {
     } catch {
       throw .system("start a thread", error)
     }
-    storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in self?.reportNodeStatus() }
+    storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in
+      self?.reportNodeStatus()
+    }
     dnsWarningTimer = loop.scheduleRepeating(every: .seconds(5)) { [prerequisiteRunner] in
       for warning in prerequisiteRunner.executor.network.drainDNSWarnings() {
         prerequisiteRunner.apiServer.record(warning)
@@ -234,8 +236,9 @@ public final class NodeAgent {
     guard let path = configuration.manifestDirectory else { return host.enqueue(.staticPods([])) }
     do throws(Errno) {
       if path.hasPrefix(bytes: configuration.directory + "/") { try Files.makeDirectories(path) }
-      manifests = try StaticPodManifestWatcher(path, node: configuration.node, loop: loop, logger: logger)
-      {
+      manifests = try StaticPodManifestWatcher(
+        path, node: configuration.node, loop: loop, logger: logger
+      ) {
         [host] in host.enqueue(.staticPods($0))
       }
     } catch {

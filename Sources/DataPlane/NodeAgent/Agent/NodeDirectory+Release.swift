@@ -19,11 +19,14 @@ extension NodeDirectory {
     let network = PodNetwork(NetworkSettings(), nodeDirectory: path)
     var result = HostReleaseResult()
     do throws(HostFailure) {
-      for pod in try listPodDirectories() { releasePodResources(pod, from: network, recordingFailuresIn: &result) }
+      for pod in try listPodDirectories() {
+        releasePodResources(pod, from: network, recordingFailuresIn: &result)
+      }
       try ExternalVolumeMounter.detachAll(of: self)
       for volume in try listLocalVolumes() { try volume.unmount() }
       try network.removeTablesAndRoutes()
-      try withHostFailure(to: "remove the nftables table for network policies") { () throws(Errno) in
+      try withHostFailure(to: "remove the nftables table for network policies") {
+        () throws(Errno) in
         try KernelPolicyTable.removeTables(nodeDirectory: path)
       }
       try ShutdownFiles(self).cancelRequest()
@@ -34,7 +37,8 @@ extension NodeDirectory {
   }
 
   private func releasePodResources(
-    _ pod: PodDirectory, from network: PodNetwork, recordingFailuresIn result: inout HostReleaseResult
+    _ pod: PodDirectory, from network: PodNetwork,
+    recordingFailuresIn result: inout HostReleaseResult
   ) {
     do throws(HostFailure) {
       try ContainerCleanup.removeAllContainers(pod)

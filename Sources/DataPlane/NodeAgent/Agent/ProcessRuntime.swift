@@ -36,7 +36,8 @@ final class ProcessRuntime {
 
   /// `deliver` is called synchronously, including from within `perform`.
   init(
-    _ configuration: AgentConfiguration, archive: DeletedPodArchive, loop: EventLoop, logger: Logger,
+    _ configuration: AgentConfiguration, archive: DeletedPodArchive, loop: EventLoop,
+    logger: Logger,
     deliver: @escaping ([PodRuntimeEvent]) -> Void
   ) throws(Errno) {
     self.configuration = configuration
@@ -168,7 +169,9 @@ final class ProcessRuntime {
   private func readObservedState(
     _ directory: PodDirectory
   ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
-    try supervisors.readObservedState(directory) { [self] in deliver(observationEvents(directory.uid)) }
+    try supervisors.readObservedState(directory) { [self] in
+      deliver(observationEvents(directory.uid))
+    }
   }
 
   /// Call this on SIGCHLD.

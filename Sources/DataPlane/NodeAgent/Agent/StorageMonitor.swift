@@ -39,10 +39,14 @@ final class StorageMonitor {
   func close() { timer?.cancel() }
 
   /// A claim that is only a directory on the node's disk is covered by that disk's checks.
-  private static func findFullClaims(of pods: [RunningPod], beside directory: String) -> [OperationalProblem] {
+  private static func findFullClaims(of pods: [RunningPod], beside directory: String)
+    -> [OperationalProblem]
+  {
     let device = try? Files.status(directory).device
     let problems = pods.flatMap { pod in
-      pod.fullClaimProblems { (try? Files.status($0).device) == device ? nil : VolumeStats.read(at: $0) }
+      pod.fullClaimProblems {
+        (try? Files.status($0).device) == device ? nil : VolumeStats.read(at: $0)
+      }
     }
     return Set(problems).sorted { $0.subject < $1.subject }
   }

@@ -38,7 +38,8 @@ final class SupervisorProcesses {
   /// started.
   func startSupervisor(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
     do throws(Errno) {
-      let pid = try ensureTemplateProcess(in: Files.directory(of: pod.path)).startSupervisor(for: pod)
+      let pid = try ensureTemplateProcess(in: Files.directory(of: pod.path)).startSupervisor(
+        for: pod)
       podsWithChild.insert(pod)
       children.watch(pid) { [self] exit in
         podsWithChild.remove(pod)
@@ -54,7 +55,9 @@ final class SupervisorProcesses {
     }
   }
 
-  private func ensureTemplateProcess(in podsDirectory: String) throws(Errno) -> SupervisorTemplateClient {
+  private func ensureTemplateProcess(in podsDirectory: String) throws(Errno)
+    -> SupervisorTemplateClient
+  {
     if let template { return template }
     let started = try SupervisorTemplateClient(executable: executable, podsDirectory: podsDirectory)
     template = started

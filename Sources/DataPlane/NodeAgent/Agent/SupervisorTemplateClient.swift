@@ -1,8 +1,8 @@
 import Base
 import Linux
 
-/// The agent's connection to a running `SupervisorTemplate`. The template process exits when this
-/// object is released.
+/// The agent's connection to a running `SupervisorTemplateProcess`. The template process exits when
+/// this object is released.
 final class SupervisorTemplateClient {
   let process: Process
   private let requests: FileDescriptor

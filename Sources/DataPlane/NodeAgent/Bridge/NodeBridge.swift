@@ -54,7 +54,8 @@ public struct NodeBridge {
   /// Bind-mounts the host's network namespace, so that processes of additional nodes can enter it.
   public func mountHostNamespace(at path: String) throws(HostFailure) {
     guard !Mounts.isMountPoint(path) else { return }
-    try withHostFailure(to: "bind-mount the host's network namespace at \(path)") { () throws(Errno) in
+    try withHostFailure(to: "bind-mount the host's network namespace at \(path)") {
+      () throws(Errno) in
       try Files.open(path, [.read, .create]).close()
       try Mounts.mount("/proc/thread-self/ns/net", at: path, .bind)
     }
@@ -64,10 +65,12 @@ public struct NodeBridge {
   /// bridge.
   public func connect(node index: Int, at namespace: String) throws(HostFailure) {
     let port = layout.bridgePort(ofNode: index)
-    try withHostFailure(to: "connect the network namespace \(namespace) to the bridge") { () throws(Errno) in
+    try withHostFailure(to: "connect the network namespace \(namespace) to the bridge") {
+      () throws(Errno) in
       if !Mounts.isMountPoint(namespace) {
         // A leftover link belongs to a namespace that can no longer be entered.
-        try NetlinkSocket.performChange(NetworkLink.deleteRequest(named: port.name), ignoring: .noDevice)
+        try NetlinkSocket.performChange(
+          NetworkLink.deleteRequest(named: port.name), ignoring: .noDevice)
         try Namespaces.create(.network, at: namespace)
       }
       let bridge = try findLink(BridgeLayout.name)
@@ -106,7 +109,8 @@ public struct NodeBridge {
 
   private func installNAT(excluding internalRanges: [IPRange]) throws(HostFailure) {
     for range in layout.ranges {
-      try Self.natTable(range.family).loadScript(layout.masqueradeScript(for: range, excluding: internalRanges))
+      try Self.natTable(range.family).loadScript(
+        layout.masqueradeScript(for: range, excluding: internalRanges))
     }
   }
 

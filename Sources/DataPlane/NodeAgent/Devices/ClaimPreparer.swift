@@ -24,7 +24,9 @@ final class ClaimPreparer: Sendable {
   static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(claimsFilePath(of: pod)) }
 
   /// Prepares the claims, and returns the container's CDI devices.
-  func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostFailure) -> [String] {
+  func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostFailure)
+    -> [String]
+  {
     guard !uses.isEmpty else { return [] }
     let claims = uses.map(\.claim)
     // Check the drivers before recording the claims, so that deleting the pod does not wait for a
@@ -35,7 +37,8 @@ final class ClaimPreparer: Sendable {
       for other in try self.readAllClaims(excluding: pod) {
         // Check for conflicts, because the scheduler reuses the devices of a force-deleted pod
         // while that pod may still be running.
-        guard let device = claims.lazy.compactMap({ $0.conflictingDeviceName(with: other) }).first else {
+        guard let device = claims.lazy.compactMap({ $0.conflictingDeviceName(with: other) }).first
+        else {
           continue
         }
         throw HostFailure(
@@ -81,7 +84,8 @@ final class ClaimPreparer: Sendable {
     throws(HostFailure)
   {
     guard let name = names.first else { return try body() }
-    try driverLock(of: name).withLock { _ throws(HostFailure) in try withDriverLocks(of: names.dropFirst(), body)
+    try driverLock(of: name).withLock { _ throws(HostFailure) in
+      try withDriverLocks(of: names.dropFirst(), body)
     }
   }
 
@@ -103,17 +107,23 @@ final class ClaimPreparer: Sendable {
     return found
   }
 
-  private func readAllClaims(excluding pod: PodDirectory) throws(HostFailure) -> [PodResourceClaimAllocation] {
+  private func readAllClaims(excluding pod: PodDirectory) throws(HostFailure)
+    -> [PodResourceClaimAllocation]
+  {
     Array(try node.listPodDirectories().filter { $0.uid != pod.uid }.map(Self.readClaims).joined())
   }
 
   private static func claimsFilePath(of pod: PodDirectory) -> String { pod.path + "/claims" }
 
-  private static func readClaims(of pod: PodDirectory) throws(HostFailure) -> [PodResourceClaimAllocation] {
+  private static func readClaims(of pod: PodDirectory) throws(HostFailure)
+    -> [PodResourceClaimAllocation]
+  {
     try readStateFile(claimsFilePath(of: pod), PodResourceClaimAllocation.decode) ?? []
   }
 
-  private static func write(_ claims: [PodResourceClaimAllocation], for pod: PodDirectory) throws(HostFailure) {
+  private static func write(_ claims: [PodResourceClaimAllocation], for pod: PodDirectory)
+    throws(HostFailure)
+  {
     try withHostFailure(to: "write \(claimsFilePath(of: pod))") { () throws(Errno) in
       guard !claims.isEmpty else { return try Files.remove(claimsFilePath(of: pod)) }
       try Files.replace(claimsFilePath(of: pod), with: PodResourceClaimAllocation.encode(claims))

@@ -25,7 +25,9 @@ final class DeviceAllocator: Sendable {
     throws(HostFailure)
     -> ContainerEdits
   {
-    var edits = cdiDevices.isEmpty ? ContainerEdits() : try Self.readCDISpecs().containerEdits(for: cdiDevices)
+    var edits =
+      cdiDevices.isEmpty
+      ? ContainerEdits() : try Self.readCDISpecs().containerEdits(for: cdiDevices)
     for resource in plugins.resources.intersection(request.counts.keys).sorted() {
       let allocation = try lock.withLock { _ throws(HostFailure) -> DeviceAllocation in
         try self.ensureAllocation(of: resource, request, for: pod)
@@ -35,7 +37,9 @@ final class DeviceAllocator: Sendable {
       {
         try client.send(call, to: plugin.socket)
       }
-      edits.append(try allocation.containerEdits(onHost: kubelet.translateToHostPath, specs: Self.readCDISpecs))
+      edits.append(
+        try allocation.containerEdits(onHost: kubelet.translateToHostPath, specs: Self.readCDISpecs)
+      )
     }
     return edits
   }
@@ -43,21 +47,28 @@ final class DeviceAllocator: Sendable {
   /// Frees the devices of a pod whose containers have been removed.
   static func releaseDevices(_ pod: PodDirectory) throws(HostFailure) {
     try withHostFailure(to: "remove \(allocationsFilePath(of: pod))") { () throws(Errno) in
-      _ = try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(allocationsFilePath(of: pod)) }
+      _ = try ignoringErrno(.notFound) { () throws(Errno) in
+        try Files.remove(allocationsFilePath(of: pod))
+      }
     }
   }
 
-  private func ensureAllocation(of resource: String, _ request: DeviceRequest, for pod: PodDirectory)
+  private func ensureAllocation(
+    of resource: String, _ request: DeviceRequest, for pod: PodDirectory
+  )
     throws(HostFailure) -> DeviceAllocation
   {
-    let boot = try withHostFailure(to: "read the boot ID") { () throws(Errno) in try HostIdentity.bootID() }
+    let boot = try withHostFailure(to: "read the boot ID") { () throws(Errno) in
+      try HostIdentity.bootID()
+    }
     let podAllocations = try Self.readAllocations(of: pod)
     let existing = podAllocations.first {
       $0.container == request.container && $0.resource == resource
     }
     if let existing, existing.boot == boot { return existing }
     let plugin = try plugins.plugin(for: resource)
-    let others = try node.listPodDirectories().filter { $0.uid != pod.uid }.map(Self.readAllocations)
+    let others = try node.listPodDirectories().filter { $0.uid != pod.uid }.map(
+      Self.readAllocations)
     let choice = try DeviceCandidates(
       of: resource, for: request, among: plugin.devices, own: podAllocations,
       others: Array(others.joined()))
@@ -78,7 +89,9 @@ final class DeviceAllocator: Sendable {
 
   private static func allocationsFilePath(of pod: PodDirectory) -> String { pod.path + "/devices" }
 
-  private static func readAllocations(of pod: PodDirectory) throws(HostFailure) -> [DeviceAllocation] {
+  private static func readAllocations(of pod: PodDirectory) throws(HostFailure)
+    -> [DeviceAllocation]
+  {
     try readStateFile(allocationsFilePath(of: pod), DeviceAllocation.decode) ?? []
   }
 

@@ -16,7 +16,8 @@ final class DevicePlugins: Sendable {
   private let client: PluginClient
   private let watches: LoopBound<DevicePluginWatches>
 
-  init(_ node: NodeDirectory, client: PluginClient, watches: LoopBound<DevicePluginWatches>) throws(Errno)
+  init(_ node: NodeDirectory, client: PluginClient, watches: LoopBound<DevicePluginWatches>)
+    throws(Errno)
   {
     let file = node.path + "/device-resources"
     let text = try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(file).text }

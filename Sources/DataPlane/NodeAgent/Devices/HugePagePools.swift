@@ -10,7 +10,9 @@ enum HugePagePools {
   /// are none, because no limit could be enforced.
   static func pageCountsBySize(_ hierarchy: CgroupHierarchy) -> [Int64: Int64] {
     // A kernel without huge pages does not have the directory.
-    guard hugetlbMountPoint(in: hierarchy) != nil, let names = try? Files.list(directory) else { return [:] }
+    guard hugetlbMountPoint(in: hierarchy) != nil, let names = try? Files.list(directory) else {
+      return [:]
+    }
     return names.reduce(into: [:]) { counts, name in
       guard let kibibytes = name.removingPrefix("hugepages-").flatMap({ Int64($0.dropLast(2)) })
       else { return }
@@ -20,7 +22,9 @@ enum HugePagePools {
   }
 
   /// Creates a container's cgroup with its limits. Sizes that it did not request get 0.
-  static func createLimitedCgroup(group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy)
+  static func createLimitedCgroup(
+    group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy
+  )
     throws(HostFailure)
   {
     let sizes = pageCountsBySize(hierarchy).filter { $0.value > 0 }.keys
@@ -31,7 +35,9 @@ enum HugePagePools {
     let (group, isV2) = (mount + path, mount == hierarchy.unifiedMount)
     try withHostFailure(to: "set the huge page limits in \(group)") { () throws(Errno) in
       try Files.makeDirectories(group, mode: 0o755)
-      if let failure = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group)).first {
+      if let failure = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group))
+        .first
+      {
         throw failure.cause
       }
       // Also limit reservations (`rsvd`), so that mmap(2) fails instead of a later access causing

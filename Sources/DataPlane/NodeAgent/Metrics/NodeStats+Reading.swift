@@ -30,7 +30,8 @@ extension NodeStats {
       guard let pid = containers.first?.container.run.process.pid else { continue }
       var podStats = PodStats(pod, containers: containers)
       if pod.hasOwnNetwork {
-        podStats.interfaces = InterfaceCounters.parseInterfaces(in: Files.readKernelFile("/proc/\(pid)/net/dev"))
+        podStats.interfaces = InterfaceCounters.parseInterfaces(
+          in: Files.readKernelFile("/proc/\(pid)/net/dev"))
       }
       stats.pods.append(podStats)
     }

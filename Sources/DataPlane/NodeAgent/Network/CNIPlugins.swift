@@ -20,7 +20,8 @@ struct CNIPlugins {
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
     guard let directory = settings.cniConfigurationDirectory else { return nil }
-    let names = try withHostFailure(to: "list the CNI configurations in \(directory)") { () throws(Errno) in
+    let names = try withHostFailure(to: "list the CNI configurations in \(directory)") {
+      () throws(Errno) in
       try Files.list(directory)
     }
     guard let name = CNIChain.selectConfigurationFile(among: names) else {
@@ -77,7 +78,9 @@ struct CNIPlugins {
   func runStatusCommand() throws(HostFailure) {
     for plugin in chain.plugins {
       _ = try executablePath(of: plugin)
-      if chain.allows(.status) { _ = try runPlugin(plugin, .status, input: plugin.networkCommandInput()) }
+      if chain.allows(.status) {
+        _ = try runPlugin(plugin, .status, input: plugin.networkCommandInput())
+      }
     }
   }
 

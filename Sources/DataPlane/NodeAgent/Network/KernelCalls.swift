@@ -7,7 +7,8 @@ import NodeAgentCore
 
 extension NetlinkSocket {
   static func openRouteSocket(in namespace: String) throws(Errno) -> NetlinkSocket {
-    try Namespaces.withNamespace(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
+    try Namespaces.withNamespace(network: namespace) { () throws(Errno) in try NetlinkSocket(.route)
+    }
   }
 
   /// Changes a link or route of the host. Ignores the error `expected`, which means that the change
@@ -30,6 +31,7 @@ func withDirectoryLock<Value>(
     try Files.open(path, [.read, .directory])
   }
   defer { extendLifetime(lock) }
-  try withHostFailure(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive) }
+  try withHostFailure(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive)
+  }
   return try body()
 }

@@ -9,13 +9,17 @@ extension NodeDirectory {
     for pod in (try? listPodDirectories()) ?? [] {
       guard let namespace = try? PodNetwork.networkNamespacePath(of: pod) else { continue }
       var local = LocalPod(addresses: PodNetwork.addresses(of: pod).compactMap { IPAddress($0) })
-      if withListeningPorts { local.listeningPorts = (try? Self.listeningPorts(in: namespace)) ?? [:] }
+      if withListeningPorts {
+        local.listeningPorts = (try? Self.listeningPorts(in: namespace)) ?? [:]
+      }
       found[pod.uid] = local
     }
     return found
   }
 
-  private static func listeningPorts(in namespace: String) throws(Errno) -> [IPProtocol: Set<UInt16>] {
+  private static func listeningPorts(in namespace: String) throws(Errno) -> [IPProtocol: Set<
+    UInt16
+  >] {
     try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
       var ports: [IPProtocol: Set<UInt16>] = [:]
       for transport in [IPProtocol.tcp, .udp] {

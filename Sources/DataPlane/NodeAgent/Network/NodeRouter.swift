@@ -69,7 +69,9 @@ final class NodeRouter: Sendable {
 
   /// Takes over a pod that is already connected. The overlay may have changed since then, and with
   /// it the node's rules and the MTU.
-  func adoptConnectedPod(_ link: PodLink, addresses: [IPAddress], namespace: String) throws(HostFailure) {
+  func adoptConnectedPod(_ link: PodLink, addresses: [IPAddress], namespace: String)
+    throws(HostFailure)
+  {
     for routing in routings where addresses.contains(where: routing.range.contains) {
       // Ignore errors, because a running pod must not fail as long as the old rules still exist.
       try? prepareHost(for: routing)
@@ -91,7 +93,9 @@ final class NodeRouter: Sendable {
   /// Restores the tables that a firewall's reload has flushed, and the routes that a network
   /// manager has deleted. Throws if a pod is still unreachable.
   func repairTablesAndRoutes() throws(HostFailure) {
-    if prepared.withLock({ !$0.isDisjoint(with: pluginRoutings) }) { try dropUnencryptedCNIPodTraffic() }
+    if prepared.withLock({ !$0.isDisjoint(with: pluginRoutings) }) {
+      try dropUnencryptedCNIPodTraffic()
+    }
     try connected.withLock { pods throws(HostFailure) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
       for pod in pods.values { try PodHostPorts(link: pod.link).open(to: pod.addresses, settings) }
@@ -128,7 +132,8 @@ final class NodeRouter: Sendable {
     // Close the ports first, so that they never forward to an address that another pod may get.
     try PodHostPorts(link: link).close()
     try withHostFailure(to: "remove the veth pair \(link.name)") { () throws(Errno) in
-      try NetlinkSocket.performChange(NetworkLink.deleteRequest(named: link.name), ignoring: .noDevice)
+      try NetlinkSocket.performChange(
+        NetworkLink.deleteRequest(named: link.name), ignoring: .noDevice)
     }
   }
 
@@ -136,7 +141,8 @@ final class NodeRouter: Sendable {
   /// on it.
   func removeTablesAndRoutes() throws(HostFailure) {
     guard Files.exists(directory) else { return }
-    let names = try withHostFailure(to: "list \(directory)") { () throws(Errno) in try Files.list(directory)
+    let names = try withHostFailure(to: "list \(directory)") { () throws(Errno) in
+      try Files.list(directory)
     }
     for name in names where !name.hasPrefix(Self.lastAddressName) {
       let path = directory + "/" + name
@@ -160,7 +166,8 @@ final class NodeRouter: Sendable {
       // The pod routes would make an overlapping host network unreachable. A CNI plugin's own
       // bridge is expected to overlap.
       if !isForPlugins,
-        let network = try readHostNetworks(routing.range.family).first(where: routing.range.overlaps)
+        let network = try readHostNetworks(routing.range.family).first(
+          where: routing.range.overlaps)
       {
         throw HostFailure(
           "the pod CIDR \(routing.range) overlaps the host's network \(network): choose "
@@ -171,7 +178,8 @@ final class NodeRouter: Sendable {
         try Files.makeDirectories(directory)
       }
       try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
-      try withHostFailure(to: "set up routing for \(routing.range) on this host") { () throws(Errno) in
+      try withHostFailure(to: "set up routing for \(routing.range) on this host") {
+        () throws(Errno) in
         try NetlinkSocket.performChange(routing.unreachable.addition, ignoring: .exists)
         try IPStack.enableForwarding(routing.range.family)
       }
@@ -198,7 +206,8 @@ final class NodeRouter: Sendable {
     return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: .v4(address))))
   }
 
-  private func allocateAddress(of range: IPRange, for pair: VethPair) throws(HostFailure) -> IPAddress
+  private func allocateAddress(of range: IPRange, for pair: VethPair) throws(HostFailure)
+    -> IPAddress
   {
     // Exclude the addresses of connected pods, which are in use even if their routes were deleted.
     let used = connected.withLock { Set($0.values.flatMap(\.addresses)) }

@@ -13,7 +13,8 @@ struct PodHostPorts {
     for network in settings.families {
       let table = NFTable(name: link.table, family: network.family)
       guard let address = addresses.first(of: network.family), try !table.exists() else { continue }
-      try table.loadScript(link.hostPortScript(podAddress: address, serviceRange: network.serviceRange))
+      try table.loadScript(
+        link.hostPortScript(podAddress: address, serviceRange: network.serviceRange))
       try clearConntrack()
     }
   }
@@ -29,14 +30,16 @@ struct PodHostPorts {
   private func clearConntrack() throws(HostFailure) {
     let ports = link.ports.filter { $0.transport != .tcp }
     guard !ports.isEmpty else { return }
-    try withHostFailure(to: "clear the conntrack entries for the pod's host ports") { () throws(Errno) in
+    try withHostFailure(to: "clear the conntrack entries for the pod's host ports") {
+      () throws(Errno) in
       var filter = try NetlinkSocket(.netfilter)
       var routes = try NetlinkSocket(.route)
       let flows = try filter.dump(ConntrackEntry.list) { message in
         try ConntrackEntry(message).flatMap { ports.contains(where: $0.matches(to:)) ? $0 : nil }
       }
       for flow in flows where routes.route(to: flow.destination.address)?.kind == .local {
-        try ignoringErrno(.notFound) { () throws(Errno) in try filter.sendRequests([flow.deletion]) }
+        try ignoringErrno(.notFound) { () throws(Errno) in try filter.sendRequests([flow.deletion])
+        }
       }
     }
   }

@@ -76,7 +76,8 @@ extension PodNetwork {
   }
 
   private func runCNICheck(_ sandbox: PodSandbox) -> PodEventRecord? {
-    guard case .success(let attachment?) = Result(catching: { try sandbox.readNetworkAttachment() }),
+    guard
+      case .success(let attachment?) = Result(catching: { try sandbox.readNetworkAttachment() }),
       let chain = attachment.chain, chain.allows(.check)
     else { return nil }
     do throws(HostFailure) {
@@ -86,7 +87,8 @@ extension PodNetwork {
             at: sandbox.resultPath, as: PodNetworkResult.init(decoding:)),
           let namespace = try sandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
         else { return }
-        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runCheckCommand(result)
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runCheckCommand(
+          result)
       }
       return nil
     } catch {

@@ -35,7 +35,9 @@ public final class PodNetwork: Sendable {
     }
     var addresses: [String] = []
     if let namespace = sandbox.network {
-      if let existing = try restoreExistingAttachment(podSandbox, sandboxID: sandbox.id, namespace: namespace) {
+      if let existing = try restoreExistingAttachment(
+        podSandbox, sandboxID: sandbox.id, namespace: namespace)
+      {
         addresses = existing
       } else {
         addresses = try connect(pod, spec, sandboxID: sandbox.id, namespace: namespace)
@@ -58,7 +60,8 @@ public final class PodNetwork: Sendable {
 
   /// Whether the pod was connected in a sandbox that certainly no longer exists.
   static func hasLostSandbox(_ pod: PodDirectory) -> Bool {
-    guard let boot = try? Machine.bootID(), let attachment = try? PodSandbox(pod).readNetworkAttachment()
+    guard let boot = try? Machine.bootID(),
+      let attachment = try? PodSandbox(pod).readNetworkAttachment()
     else { return false }
     return !attachment.sandboxID.hasSuffix(boot.filter(\.isHexDigit))
   }
@@ -67,7 +70,8 @@ public final class PodNetwork: Sendable {
   static func addresses(of pod: PodDirectory) -> [String] {
     do {
       let path = PodSandbox(pod).resultPath
-      return try SmallStateFile.read(at: path, as: PodNetworkResult.init(decoding:))?.addresses ?? []
+      return try SmallStateFile.read(at: path, as: PodNetworkResult.init(decoding:))?.addresses
+        ?? []
     } catch {
       return []
     }
@@ -90,7 +94,8 @@ public final class PodNetwork: Sendable {
   /// Disconnects the pod, using only its state files.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let podSandbox = PodSandbox(pod)
-    let result = try SmallStateFile.read(at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
+    let result = try SmallStateFile.read(
+      at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
     try resolvers.removeLinks(addresses: result?.addresses ?? [])
     // After the rename, `attach` no longer treats the pod as connected, but a repeated DEL can
     // still read the result.
@@ -98,7 +103,9 @@ public final class PodNetwork: Sendable {
       guard Files.exists(podSandbox.resultPath) else { return }
       try Files.rename(podSandbox.resultPath, to: podSandbox.previousResultPath)
     }
-    if let attachment = try podSandbox.readNetworkAttachment() { try undoAttachment(attachment, in: podSandbox) }
+    if let attachment = try podSandbox.readNetworkAttachment() {
+      try undoAttachment(attachment, in: podSandbox)
+    }
     try SmallStateFile.remove(at: podSandbox.previousResultPath)
     try SmallStateFile.remove(at: podSandbox.attachmentPath)
   }
@@ -113,7 +120,9 @@ public final class PodNetwork: Sendable {
   /// Removes the node's tables and routes, using only its state files.
   public func removeTablesAndRoutes() throws(HostFailure) { try router.removeTablesAndRoutes() }
 
-  private func undoAttachment(_ attachment: PodAttachment, in podSandbox: PodSandbox) throws(HostFailure) {
+  private func undoAttachment(_ attachment: PodAttachment, in podSandbox: PodSandbox)
+    throws(HostFailure)
+  {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
     let namespace = try podSandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
     let result = try SmallStateFile.read(
@@ -121,17 +130,22 @@ public final class PodNetwork: Sendable {
     // DEL must not overlap with the pod's CHECK or with GC.
     try withDirectoryLock(podSandbox.path) { () throws(HostFailure) in
       try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
-        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runDeleteCommand(result)
+        try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runDeleteCommand(
+          result)
       }
     }
   }
 
   /// Returns the addresses of an already connected pod, and restores any missing rules.
-  private func restoreExistingAttachment(_ podSandbox: PodSandbox, sandboxID: String, namespace: String)
+  private func restoreExistingAttachment(
+    _ podSandbox: PodSandbox, sandboxID: String, namespace: String
+  )
     throws(HostFailure) -> [String]?
   {
-    guard let attachment = try podSandbox.readNetworkAttachment(), attachment.sandboxID == sandboxID,
-      let result = try SmallStateFile.read(at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
+    guard let attachment = try podSandbox.readNetworkAttachment(),
+      attachment.sandboxID == sandboxID,
+      let result = try SmallStateFile.read(
+        at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
     else { return nil }
     if attachment.chain == nil {
       try router.adoptConnectedPod(
@@ -156,7 +170,8 @@ public final class PodNetwork: Sendable {
     _ pod: PodDirectory, _ spec: SandboxSpec, sandboxID: String, namespace: String
   ) throws(HostFailure) -> [String] {
     let podSandbox = PodSandbox(pod)
-    let isCorrupt = try podSandbox.readNetworkAttachment() == nil && Files.exists(podSandbox.attachmentPath)
+    let isCorrupt =
+      try podSandbox.readNetworkAttachment() == nil && Files.exists(podSandbox.attachmentPath)
     try detach(pod)
     let chain = try CNIPlugins.readConfiguredChain(settings, for: spec)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)

@@ -30,7 +30,8 @@ struct PrivateSubnets {
       }
       let subnetNamespace = try mountSubnetNamespace(
         named: "\(Self.filePrefix)\(spec.pod.namespace)_\(subnet.first)_\(subnet.prefixLength)")
-      let isConnected = try withHostFailure(to: "connect to the subnet \(subnet)") { () throws(Errno) in
+      let isConnected = try withHostFailure(to: "connect to the subnet \(subnet)") {
+        () throws(Errno) in
         try Self.addInterface("net\(index)", for: request, in: network, to: subnetNamespace)
       }
       guard isConnected else {
@@ -69,7 +70,8 @@ struct PrivateSubnets {
 
   /// Returns false if all candidate addresses are in use.
   private static func addInterface(
-    _ name: String, for request: PrivateAddressRequest, in network: String, to subnetNamespace: String
+    _ name: String, for request: PrivateAddressRequest, in network: String,
+    to subnetNamespace: String
   ) throws(Errno) -> Bool {
     try removeInterface(name, in: network)
     var kernel = try NetlinkSocket.openRouteSocket(in: network)
@@ -115,7 +117,8 @@ struct PrivateSubnets {
     let master = try kernel.reply(to: NetworkLink.getRequest(named: bridge), NetworkLink.init).index
     let port = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init).index
     try kernel.sendRequests([
-      NetworkLink.linkUpRequest(index: master), NetworkLink.joinBridgeRequest(index: port, bridge: master),
+      NetworkLink.linkUpRequest(index: master),
+      NetworkLink.joinBridgeRequest(index: port, bridge: master),
       NetworkLink.linkUpRequest(index: port),
     ])
   }

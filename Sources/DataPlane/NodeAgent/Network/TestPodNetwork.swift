@@ -35,7 +35,9 @@ public final class TestPodNetwork {
   public func removeAllPods() throws(HostFailure) {
     while let link = links.popLast() { try router.disconnect(link) }
     try router.removeTablesAndRoutes()
-    try withHostFailure(to: "remove \(directory)") { () throws(Errno) in try Mounts.removeTree(directory) }
+    try withHostFailure(to: "remove \(directory)") { () throws(Errno) in
+      try Mounts.removeTree(directory)
+    }
   }
 }
 
@@ -71,7 +73,8 @@ public final class TestPod: Sendable {
 
   /// Opens a TCP connection from this pod to a temporary listener in `server`.
   public func connect(to server: TestPod, at address: IPAddress) throws(Errno) {
-    let listener = try Namespaces.withNamespace(network: server.namespace.procPath) { () throws(Errno) in
+    let listener = try Namespaces.withNamespace(network: server.namespace.procPath) {
+      () throws(Errno) in
       try Socket.listen(on: SocketAddress(SocketHost(address), port: 0))
     }
     defer { extendLifetime(listener) }

@@ -21,14 +21,16 @@ struct VethPair {
     try peerNamespace.close()
     self.namespace = namespace
     podInterface = link.podInterface
-    hostIndex = try kernel.reply(to: NetworkLink.getRequest(named: link.name), NetworkLink.init).index
+    hostIndex = try kernel.reply(to: NetworkLink.getRequest(named: link.name), NetworkLink.init)
+      .index
     try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
       try Files.enableSysctl("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
     }
     let gateways = families.map { [hostIndex] in
       NetworkLink.addAddressRequest(
-        PodLink.gatewayAddress($0), prefixLength: $0 == .v4 ? 32 : 64, scope: .link, index: hostIndex)
+        PodLink.gatewayAddress($0), prefixLength: $0 == .v4 ? 32 : 64, scope: .link,
+        index: hostIndex)
     }
     try kernel.sendRequests(gateways + [NetworkLink.linkUpRequest(index: hostIndex)])
   }

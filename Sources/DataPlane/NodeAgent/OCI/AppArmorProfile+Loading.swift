@@ -6,7 +6,8 @@ extension AppArmorProfile {
   /// Loads the default profile into the kernel, replacing the version of any other release. It
   /// waits for a child process, so no other thread may reap children at the same time.
   static func loadDefaultProfile() throws(HostFailure) {
-    guard let parser = Process.findExecutable("apparmor_parser", path: SubprocessResult.searchPath) else {
+    guard let parser = Process.findExecutable("apparmor_parser", path: SubprocessResult.searchPath)
+    else {
       throw HostFailure(
         "apparmor_parser is not installed; install it (on Debian: apt-get install apparmor) and "
           + "restart the node agent")

@@ -84,12 +84,15 @@ struct Cgroup: Sendable {
   func remove() throws(Errno) {
     // A removed v1 cgroup lingers for a while, during which its parent's quota cannot be set below
     // its own.
-    if version == .v1, hasControllerFile(version.quotaFile) { try write(.init(version.quotaFile, "-1")) }
+    if version == .v1, hasControllerFile(version.quotaFile) {
+      try write(.init(version.quotaFile, "-1"))
+    }
     let deadline = Machine.now() + Self.killTimeout
     for directory in directories { try Self.removeCgroupDirectory(directory, by: deadline) }
   }
 
-  private static func removeCgroupDirectory(_ directory: String, by deadline: Instant) throws(Errno) {
+  private static func removeCgroupDirectory(_ directory: String, by deadline: Instant) throws(Errno)
+  {
     while Files.exists(directory) {
       do throws(Errno) {
         return try Files.removeDirectory(directory)
@@ -138,7 +141,9 @@ struct Cgroup: Sendable {
     controllerDirectories[String(file.prefix { $0 != "." })].map { "\($0)/\(file)" }
   }
 
-  private func readText(of file: String) -> String { path(of: file).map(Files.readKernelFile) ?? "" }
+  private func readText(of file: String) -> String {
+    path(of: file).map(Files.readKernelFile) ?? ""
+  }
 
   func readNumber(in file: String) -> Int64? { Int64(readText(of: file).prefix { $0.isNumber }) }
 

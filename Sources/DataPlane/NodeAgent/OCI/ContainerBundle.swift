@@ -11,7 +11,7 @@ import Objects
 ///     process               the process settings for exec commands
 ///     seccomp               the filter as compiled by the runtime
 ///     rootfs, upper, work   the overlay
-///     layer                 the path that replaces upper and work; see `PersistentLayers`
+///     layer                 the path that replaces upper and work; see `PersistentWritableLayers`
 ///     volumes/<n>           the directory for a `VOLUME` of the image
 ///
 /// Each attempt gets a new bundle, and bundles are not reused after a reboot, so nothing is synced.
@@ -38,7 +38,8 @@ struct ContainerBundle: Sendable {
     try remove()
     let cgroups = try ContainerCgroups(directory)
     let host = try withHostFailure(to: "list the host's devices") { () throws(Errno) in
-      try ContainerHostProperties.read(podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
+      try ContainerHostProperties.read(
+        podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
     }
     let root = ContainerRootFileSystem(path: try prepareRootPath(for: sandbox.users), bundle: path)
     let layers = PersistentWritableLayers(node: NodeDirectory(containing: directory))
@@ -96,7 +97,7 @@ struct ContainerBundle: Sendable {
     }
   }
 
-  /// The directory of the writable layer, if that is one of the `PersistentLayers`.
+  /// The directory of the writable layer, if that is one of the `PersistentWritableLayers`.
   var persistentLayerPath: String? { try? Files.read(path + "/layer").text }
 
   func remove() throws(HostFailure) {
@@ -126,7 +127,9 @@ struct ContainerBundle: Sendable {
 
   var seccompFilterPath: String { path + "/seccomp" }
 
-  private func seccompProfile(for security: ContainerSecurityContext) throws(HostFailure) -> SeccompProfile? {
+  private func seccompProfile(for security: ContainerSecurityContext) throws(HostFailure)
+    -> SeccompProfile?
+  {
     switch security.seccomp {
     case .unconfined: nil
     case .runtimeDefault, .localhost(SeccompProfile.buildsName):
@@ -135,14 +138,16 @@ struct ContainerBundle: Sendable {
       )
       .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      try Self.readSeccompProfile(at: "\(NodeDirectory(containing: directory).path)/seccomp/\(name)")
+      try Self.readSeccompProfile(
+        at: "\(NodeDirectory(containing: directory).path)/seccomp/\(name)")
     }
   }
 
   private static func readSeccompProfile(at file: String, hint: String = "") throws(HostFailure)
     -> SeccompProfile
   {
-    let bytes = try withHostFailure(to: "load the seccomp profile \(file)\(hint)") { () throws(Errno) in
+    let bytes = try withHostFailure(to: "load the seccomp profile \(file)\(hint)") {
+      () throws(Errno) in
       try Files.read(file)
     }
     return try SeccompProfile(bytes, path: file)

@@ -15,7 +15,8 @@ struct ContainerCgroups: Sendable {
   private let directory: PodDirectory
 
   init(_ directory: PodDirectory) throws(HostFailure) {
-    self.init(directory, in: try withHostFailure(to: "find the cgroup hierarchy", ParentCgroup.discover))
+    self.init(
+      directory, in: try withHostFailure(to: "find the cgroup hierarchy", ParentCgroup.discover))
   }
 
   init(_ directory: PodDirectory, in parent: ParentCgroup) {
@@ -29,7 +30,9 @@ struct ContainerCgroups: Sendable {
   func cgroup(container: String) -> Cgroup { parent.descendantCgroup(cgroupName(of: container)) }
 
   /// Returns the container's cgroup path, as used in config.json.
-  func cgroupPath(container: String) -> String { "\(ParentCgroup.path)/\(cgroupName(of: container))" }
+  func cgroupPath(container: String) -> String {
+    "\(ParentCgroup.path)/\(cgroupName(of: container))"
+  }
 
   /// Creates the pod's cgroup. While containers run in it, its limits are only raised. `resize`
   /// lowers them, after lowering those of the containers.
@@ -41,7 +44,9 @@ struct ContainerCgroups: Sendable {
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
     let pod = pod
-    let (missing, isInUse) = try withHostFailure(to: "create the cgroup \(ParentCgroup.path)/\(name)") {
+    let (missing, isInUse) = try withHostFailure(
+      to: "create the cgroup \(ParentCgroup.path)/\(name)"
+    ) {
       () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups())
     }
     if let message = missing.compactMap(\.enforcementError).first { throw HostFailure(message) }
@@ -54,12 +59,14 @@ struct ContainerCgroups: Sendable {
   func limitPIDs(to limit: Int64?) throws(HostFailure) {
     let (pod, setting) = (pod, CgroupValues.FileSetting.pidLimit(limit))
     guard pod.hasControllerFile(setting.file) else { return }
-    try withHostFailure(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting) }
+    try withHostFailure(to: "set the pod's PID limit") { () throws(Errno) in try pod.write(setting)
+    }
   }
 
   /// Sets a container's limits for huge pages, in bytes by page size, before it is created.
   func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostFailure) {
-    try HugePagePools.createLimitedCgroup(group: cgroupPath(container: container), to: limits, in: parent.hierarchy)
+    try HugePagePools.createLimitedCgroup(
+      group: cgroupPath(container: container), to: limits, in: parent.hierarchy)
   }
 
   /// Updates the cgroups of the pod and its running containers, so that a container's limit never

@@ -11,7 +11,8 @@ extension ContainerHostProperties {
   /// Reads the host information from /proc and /sys, as seen by the calling process.
   static func read(podGroup: Cgroup, withDevices: Bool) throws(Errno) -> ContainerHostProperties {
     let kibibytes = Int64(firstField(after: "MemTotal:", in: "/proc/meminfo")) ?? 0
-    var host = ContainerHostProperties(architecture: HostInfo.hostArchitecture, memoryBytes: kibibytes << 10)
+    var host = ContainerHostProperties(
+      architecture: HostInfo.hostArchitecture, memoryBytes: kibibytes << 10)
     host.capabilities = ownCapabilities
     host.ownOOMScore = Int(firstField(after: "", in: "/proc/self/oom_score_adj")) ?? 0
     host.cgroups = podGroup.version

@@ -20,7 +20,9 @@ struct HostProcessCgroups {
     var writable: [String] = []
     var missing: [CgroupHierarchy.DelegationFailure] = []
     for mount in Set(ParentCgroup.accountingControllers.compactMap(hierarchy.mountPoint(of:))) {
-      guard let undelegated = ParentCgroup(hierarchy, mounts: [mount]).probeCgroupCreation() else { continue }
+      guard let undelegated = ParentCgroup(hierarchy, mounts: [mount]).probeCgroupCreation() else {
+        continue
+      }
       writable.append(mount)
       missing += undelegated
     }
@@ -46,7 +48,8 @@ struct HostProcessCgroups {
 
   /// Creates the cgroup of a process and sets the enforceable limits. `name` must be unique on the
   /// host.
-  func createCgroup(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group {
+  func createCgroup(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group
+  {
     let group = parent.descendantCgroup(name)
     _ = try parent.createChild(name)
     var resources = ContainerResources()

@@ -25,7 +25,8 @@ public struct OCIRuntime: Sendable {
   ) -> Result<OCIRuntime, HostFailure> {
     Result { () throws(HostFailure) in
       try checkHost(nodeDirectory: nodeDirectory)
-      let path = try findExecutablePath(of: handlers.resolvingInstalledHandlers(isInstalled: isInstalled).defaultProgram)
+      let path = try findExecutablePath(
+        of: handlers.resolvingInstalledHandlers(isInstalled: isInstalled).defaultProgram)
       let runtime = OCIRuntime(path: path, version: try version(of: path))
       if runtime.version.hasPrefix(bytes: "crun:") { try checkCgroupsForCrun() }
       return runtime
@@ -40,7 +41,8 @@ public struct OCIRuntime: Sendable {
   public static func firstCapability(missingFrom pid: Int32) -> String? {
     guard let other = ContainerHostProperties.capabilities(ofProcess: "\(pid)") else { return nil }
     return requiredCapabilities.first {
-      ContainerHostProperties.ownCapabilities.containsCapability($0) && !other.containsCapability($0)
+      ContainerHostProperties.ownCapabilities.containsCapability($0)
+        && !other.containsCapability($0)
     }
   }
 
@@ -61,7 +63,8 @@ public struct OCIRuntime: Sendable {
         "runc does not support paths that contain a comma: "
           + "use a directory other than \(nodeDirectory)")
     }
-    for name in requiredCapabilities where !ContainerHostProperties.ownCapabilities.containsCapability(name) {
+    for name in requiredCapabilities
+    where !ContainerHostProperties.ownCapabilities.containsCapability(name) {
       throw HostFailure(
         "containers require the capability \(name), which this process does not have: "
           + "if Keelson runs in a container, start that with --privileged")

@@ -8,7 +8,9 @@ public enum OOMScore {
 
   /// Protects the calling process and its children, unless it runs in a pod.
   public static func protectCurrentProcess() {
-    if Files.readKernelFile("/proc/self/cgroup").contains(bytes: ":\(ParentCgroup.path)/") { return }
+    if Files.readKernelFile("/proc/self/cgroup").contains(bytes: ":\(ParentCgroup.path)/") {
+      return
+    }
     // A missing or read-only /proc must not keep a daemon from starting.
     try? set(daemon, of: Machine.processID)
   }

@@ -41,7 +41,9 @@ struct ParentCgroup: Sendable {
   func descendantCgroup(_ name: String) -> Cgroup {
     var controllerDirectories: [String: String] = [:]
     for controller in Self.accountingControllers {
-      guard let mount = hierarchy.mountPoint(of: controller), mounts.contains(mount) else { continue }
+      guard let mount = hierarchy.mountPoint(of: controller), mounts.contains(mount) else {
+        continue
+      }
       controllerDirectories[controller] = "\(mount)\(Self.path)/\(name)"
     }
     return Cgroup(
@@ -51,7 +53,9 @@ struct ParentCgroup: Sendable {
 
   /// Creates a child cgroup. Returns the v2 controllers that could not be enabled for it.
   func createChild(_ name: String) throws(Errno) -> [CgroupHierarchy.DelegationFailure] {
-    try withParentDirectories { directory throws(Errno) in try Self.makeDirectory("\(directory)/\(name)") }
+    try withParentDirectories { directory throws(Errno) in
+      try Self.makeDirectory("\(directory)/\(name)")
+    }
   }
 
   /// Applies a setting to the parent cgroup itself, unless it already has that value.
@@ -97,7 +101,9 @@ struct ParentCgroup: Sendable {
         for directory in mounts.map({ $0 + Self.path }) {
           try Self.makeDirectory(directory)
           try body(directory)
-          if version == .v2 { missing = hierarchy.delegateControllers(Self.controllers, below: directory) }
+          if version == .v2 {
+            missing = hierarchy.delegateControllers(Self.controllers, below: directory)
+          }
         }
         if !missing.contains(where: \.cause.indicatesRemovedCgroup) { return missing }
       } catch {

@@ -55,11 +55,11 @@ struct KubeletDirectory: Sendable {
     try propagation.makeSharedMountIfNeeded(at: path)
   }
 
-  /// This file exists if the directory was bind-mounted onto itself by `share`, not by an
+  /// This file exists if the directory was bind-mounted onto itself by `makeSharedMount`, not by an
   /// administrator.
   private var bindMarkerPath: String { path + "/.keelson-bind" }
 
-  /// Undoes `share`, unless the directory belongs to another node.
+  /// Undoes `makeSharedMount`, unless the directory belongs to another node.
   func undoSharedMount(for node: NodeDirectory) throws(HostFailure) {
     guard Files.exists(bindMarkerPath),
       isPrivate || (try? Files.linkTarget(Self.ownerLink)) == node.resolved.path

@@ -56,7 +56,9 @@ final class NodePlugins {
   /// Adds the drivers and the devices to the node's report.
   func addDriversAndDevices(in report: inout NodeReport) {
     report.csiDrivers = registry.csiDrivers?.values.sorted { $0.name < $1.name }
-    for resource in devices.resources { report.devices[resource] = watches.deviceCount(of: resource) }
+    for resource in devices.resources {
+      report.devices[resource] = watches.deviceCount(of: resource)
+    }
   }
 
   func mount(_ request: MountRequest, completion: @escaping (HostFailure?) -> Void) {
@@ -66,7 +68,8 @@ final class NodePlugins {
   }
 
   func measureVolume(_ request: MountRequest, completion: @escaping (VolumeStats?) -> Void) {
-    loop.offload(to: workers, { [volumes] in volumes.measureVolume(request) }, completion: completion)
+    loop.offload(
+      to: workers, { [volumes] in volumes.measureVolume(request) }, completion: completion)
   }
 
   func execute(

@@ -58,7 +58,8 @@ final class PluginRegistry {
   }
 
   func start() throws(Errno) {
-    watch = try DirectoryWatchSource(loop: client.loop) { [weak self] _ in self?.scanPluginSockets() }
+    watch = try DirectoryWatchSource(loop: client.loop) { [weak self] _ in self?.scanPluginSockets()
+    }
     scanPluginSockets()
     initialSockets = Set(sockets.keys)
   }
@@ -102,7 +103,8 @@ final class PluginRegistry {
 
   private func scanPluginSockets() {
     guard watch != nil else { return }
-    let found = Set(findAndWatchSockets(in: kubelet.translateToHostPath(KubeletPath.registry), depth: 0))
+    let found = Set(
+      findAndWatchSockets(in: kubelet.translateToHostPath(KubeletPath.registry), depth: 0))
     let hasRemoved = !found.isSuperset(of: sockets.keys)
     sockets = sockets.filter { found.contains($0.key) }
     monitorDrivers()
@@ -188,7 +190,9 @@ final class PluginRegistry {
       to: workers, { work() }, completion: { [weak self] in self?.finishRegistration(socket, $0) })
   }
 
-  private func finishRegistration(_ socket: PluginSocketFile, _ result: Result<RegisteredPlugin, HostFailure>) {
+  private func finishRegistration(
+    _ socket: PluginSocketFile, _ result: Result<RegisteredPlugin, HostFailure>
+  ) {
     let isLastInitial = initialSockets.remove(socket) != nil && initialSockets.isEmpty
     var isRegistered = false
     switch (sockets[socket], result) {

@@ -109,7 +109,8 @@ final class PressureMonitor {
       case .success(let measured): usage = measured
       case .failure(let failure): reportError(failure)
       }
-      host.enqueue(.usageScanned(scan.signal, usage: usage, available: hostResources.readAvailableResources()))
+      host.enqueue(
+        .usageScanned(scan.signal, usage: usage, available: hostResources.readAvailableResources()))
     }
   }
 

@@ -45,7 +45,9 @@ public struct ShutdownFiles: Sendable {
   }
 
   /// Returns nil until an agent has started to process this request.
-  public func progress(of shutdown: NodeShutdownRequest) throws(HostFailure) -> NodeShutdownRequest.Progress? {
+  public func progress(of shutdown: NodeShutdownRequest) throws(HostFailure) -> NodeShutdownRequest
+    .Progress?
+  {
     let fields = try readIfExists(progressPath)?.text.split(whereSeparator: \.isWhitespace) ?? []
     guard fields.count == 2, fields[0] == shutdown.id else { return nil }
     return NodeShutdownRequest.Progress(rawValue: String(fields[1]))
@@ -57,6 +59,8 @@ public struct ShutdownFiles: Sendable {
   }
 
   private func write(_ bytes: Bytes, to path: String) throws(HostFailure) {
-    try withHostFailure(to: "write \(path)") { () throws(Errno) in try Files.replace(path, with: bytes) }
+    try withHostFailure(to: "write \(path)") { () throws(Errno) in
+      try Files.replace(path, with: bytes)
+    }
   }
 }

@@ -93,7 +93,8 @@ extension ContainerCall {
 
   /// Returns `frozenOutcome` for a probe that failed while the pod was frozen, because such a
   /// failure says nothing about the pod's health.
-  fileprivate func ignoringFailureWhileFrozen(_ outcome: ContainerCallResult) -> ContainerCallResult {
+  fileprivate func ignoringFailureWhileFrozen(_ outcome: ContainerCallResult) -> ContainerCallResult
+  {
     guard isProbe, case .failed = outcome,
       PodFreezer.wasFrozen(uid, within: timeout + .seconds(1))
     else { return outcome }

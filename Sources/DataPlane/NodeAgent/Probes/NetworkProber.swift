@@ -96,7 +96,8 @@ final class NetworkProber {
           return sendProbeRequest(next, get, for: call, redirects: redirects + 1, since: start)
         }
         if !isHook, (300..<400).contains(code) {
-          let body = response.body[0..<min(response.body.count, CommandOutputCollector.outputBytesMax)]
+          let body = response.body[
+            0..<min(response.body.count, CommandOutputCollector.outputBytesMax)]
           return completeCall(
             call, .warning("Probe terminated redirects, Response body: \(body.text)"))
         }
@@ -161,7 +162,8 @@ final class NetworkProber {
     do throws(Errno) {
       _ = try TCPConnection(to: address, timeout: call.timeout, loop: loop, delegate: attempt)
     } catch {
-      loop.submitLocally { [self] in completeCall(call, .failed(error.probeFailureMessage(address))) }
+      loop.submitLocally { [self] in completeCall(call, .failed(error.probeFailureMessage(address)))
+      }
     }
   }
 
@@ -248,7 +250,8 @@ extension TCPCloseReason {
 extension HTTPClientError {
   fileprivate var probeMessage: String {
     switch self {
-    case .unreachable(.closed(let address, .connection(let errno))): errno.probeFailureMessage(address)
+    case .unreachable(.closed(let address, .connection(let errno))):
+      errno.probeFailureMessage(address)
     case .timedOut: "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
     case .truncated(.peer): "EOF"
     case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,

@@ -59,7 +59,9 @@ public final class ProbeRunner: EventSource {
     }
   }
 
-  fileprivate func startCommand(_ request: StreamRequest, for session: ProbeSession) throws(HostFailure) {
+  fileprivate func startCommand(_ request: StreamRequest, for session: ProbeSession)
+    throws(HostFailure)
+  {
     guard let target = ProbeTarget(request.container), !request.command.isEmpty else {
       throw HostFailure("the request must specify a container and a command")
     }
@@ -146,7 +148,8 @@ private final class ProbeSession: TCPConnectionDelegate {
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     do {
-      guard self.connection == nil, case .open(let request) = try frames.readFrames(bytes).first else {
+      guard self.connection == nil, case .open(let request) = try frames.readFrames(bytes).first
+      else {
         return
       }
       self.connection = connection
@@ -158,11 +161,14 @@ private final class ProbeSession: TCPConnectionDelegate {
   }
 
   func startProcess(
-    _ entry: ContainerExecSpecification, alongside mainProcess: borrowing ProcessDescriptor, loop: EventLoop
+    _ entry: ContainerExecSpecification, alongside mainProcess: borrowing ProcessDescriptor,
+    loop: EventLoop
   ) throws(Errno) -> Process {
     let pipe = try Pipe()
     output = try ContainerOutput(pipe.reader.duplicate(), loop: loop) { [weak self] bytes, _ in
-      guard let self, !bytes.isEmpty, sentBytes < CommandOutputCollector.outputBytesMax else { return }
+      guard let self, !bytes.isEmpty, sentBytes < CommandOutputCollector.outputBytesMax else {
+        return
+      }
       sentBytes += bytes.count
       connection?.write(SupervisorFrame.output(bytes).encoded)
     }

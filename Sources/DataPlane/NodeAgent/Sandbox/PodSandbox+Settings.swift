@@ -18,7 +18,8 @@ extension PodSandbox {
   ) throws(HostFailure) {
     guard !isCompleted else { return }
     for sysctl in spec.effectiveSysctls { try Self.apply(sysctl, in: sandbox) }
-    let resolver = spec.resolverConfiguration(host: try Self.readHostResolverConfiguration(spec, settings), settings: settings)
+    let resolver = spec.resolverConfiguration(
+      host: try Self.readHostResolverConfiguration(spec, settings), settings: settings)
     let hosts =
       spec.usesHostNetwork
       ? spec.hostsFile(ofHost: try SmallStateFile.read(at: "/etc/hosts")?.text ?? "")
@@ -35,7 +36,8 @@ extension PodSandbox {
       throw HostFailure(
         "cannot set sysctl \(sysctl.name): this pod shares the setting with the host")
     }
-    try withHostFailure(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
+    try withHostFailure(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") {
+      () throws(Errno) in
       try Namespaces.withNamespace(kind, at: namespacePath) { () throws(Errno) in
         // The kernel accepts only part of a value that has too many fields.
         let value = Bytes(sysctl.hostValue(users: sandbox.users) + "\n")
@@ -50,11 +52,13 @@ extension PodSandbox {
     _ spec: SandboxSpec, _ settings: NetworkSettings
   ) throws(HostFailure) -> ResolverConfiguration {
     if let file = settings.resolverFile {
-      return try withHostFailure(to: "read \(file) (the node agent's --resolv-conf)") { () throws(Errno) in
+      return try withHostFailure(to: "read \(file) (the node agent's --resolv-conf)") {
+        () throws(Errno) in
         ResolverConfiguration(parsing: file.isEmpty ? "" : try Files.read(file).text)
       }
     }
-    let host = ResolverConfiguration(parsing: try SmallStateFile.read(at: hostResolverPath)?.text ?? "")
+    let host = ResolverConfiguration(
+      parsing: try SmallStateFile.read(at: hostResolverPath)?.text ?? "")
     guard host.isLoopbackOnly, !spec.usesHostNetwork,
       let upstream = try SmallStateFile.read(at: upstreamResolverPath)
     else { return host }

@@ -11,7 +11,7 @@ import NodeAgentCore
 ///     hostname hosts resolv.conf
 ///     id                    a link to the sandbox ID; exists if all of the above do
 ///     completed             exists once the sysctls, hosts and resolv.conf are written
-///     host-ids              see `HostIDClaim`
+///     host-ids              see `HostIDRangeAllocation`
 ///     attachment result     see `PodNetwork`
 ///     subnet_*              see `PrivateSubnets`
 ///
@@ -33,12 +33,16 @@ struct PodSandbox: Sendable {
   private var sharedMemoryPath: String { path + "/shm" }
   private var usersPath: String { path + "/user" }
   private var idPath: String { path + "/id" }
-  private var hostIDs: HostIDRangeAllocation { HostIDRangeAllocation(recordPath: path + "/host-ids") }
+  private var hostIDs: HostIDRangeAllocation {
+    HostIDRangeAllocation(recordPath: path + "/host-ids")
+  }
 
   /// Returns the existing sandbox, or creates one with a new ID.
   func ensure(_ spec: SandboxSpec) throws(HostFailure) -> Sandbox {
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path) }
-    var sandbox = makeSandboxLayout(spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensureRange())
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path)
+    }
+    var sandbox = makeSandboxLayout(
+      spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensureRange())
     return try withHostFailure(to: "create the pod sandbox in \(path)") { () throws(Errno) in
       // The ID includes the boot ID, because a pod that shares all namespaces with the host has no
       // mount whose absence would reveal a reboot.

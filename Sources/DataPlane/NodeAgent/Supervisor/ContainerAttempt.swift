@@ -55,8 +55,11 @@ final class ContainerAttempt {
   /// Reports `spawned` or `startFailed`, unless it throws.
   func spawn(in pod: PodStateSnapshot) throws(HostFailure) {
     // The directory still exists only if the previous cleanup failed.
-    if directory.exists { try ContainerCleanup.removeAttempt(directory, process: nil, boot: context.boot) }
-    let stdio = try withHostFailure(to: "create the container's standard streams") { () throws(Errno) in
+    if directory.exists {
+      try ContainerCleanup.removeAttempt(directory, process: nil, boot: context.boot)
+    }
+    let stdio = try withHostFailure(to: "create the container's standard streams") {
+      () throws(Errno) in
       try Files.makeDirectories(directory.path)
       return try streams.makeStandardIO()
     }

@@ -12,7 +12,8 @@ public enum ContainerCleanup {
     }
     let processes = recordedProcesses(of: pod)
     for name in Set(directories.map(\.container)).union(processes.keys).sorted() {
-      try removeAttempt(ContainerAttemptDirectory(pod: pod, container: name), process: processes[name], boot: boot)
+      try removeAttempt(
+        ContainerAttemptDirectory(pod: pod, container: name), process: processes[name], boot: boot)
     }
     try withHostFailure(to: "stop the pod's pause process") { () throws(Errno) in
       try pod.pause.terminate(boot: boot)

@@ -12,7 +12,9 @@ struct PauseProcess {
 
   /// Starts the process unless it is running, and returns its PID.
   @discardableResult
-  func ensureRunning(_ specification: PauseProcessSpecification, boot: String) throws(Errno) -> Int32 {
+  func ensureRunning(_ specification: PauseProcessSpecification, boot: String) throws(Errno)
+    -> Int32
+  {
     if let recorded = ProcessIdentity.readPIDFile(file), try recorded.isAlive(boot: boot) {
       return recorded.pid
     }

@@ -45,7 +45,7 @@ public struct PodDirectory: Hashable, Sendable {
   var streamsPath: String { path + "/streams" }
   var supervisorLogPath: String { path + "/supervisor.log" }
   var logSettingsPath: String { path + "/logging" }
-  /// The directory that contains an `AttemptDirectory` for each container.
+  /// The directory that contains an `ContainerAttemptDirectory` for each container.
   var attemptsPath: String { path + "/run" }
   /// The directory that contains a subdirectory for each `runc exec` in progress.
   var callsPath: String { path + "/calls" }
@@ -68,7 +68,9 @@ public struct PodDirectory: Hashable, Sendable {
     guard let (path, bytes) = try readFile("desired") else { return nil }
     // A partially written file counts as a deleted pod, which is torn down unless the store still
     // has it.
-    if isPartiallyWritten(bytes) { return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes()) }
+    if isPartiallyWritten(bytes) {
+      return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes())
+    }
     do throws(PodFileError) {
       return try StoredPodSpec(decoding: bytes)
     } catch {
@@ -77,7 +79,8 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func readDesiredState() throws(PodDirectoryError) -> DesiredPodState? {
-    guard let (path, bytes) = try readFile(Self.desiredStateFileName), !isPartiallyWritten(bytes) else {
+    guard let (path, bytes) = try readFile(Self.desiredStateFileName), !isPartiallyWritten(bytes)
+    else {
       return nil
     }
     do throws(PodFileError) {

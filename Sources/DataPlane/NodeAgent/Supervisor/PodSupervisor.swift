@@ -3,7 +3,7 @@ public import EventLoop
 public import Linux
 import NodeAgentCore
 
-/// The per-pod process that starts, monitors and stops the pod's containers, as `PodSupervision`
+/// The per-pod process that starts, monitors and stops the pod's containers, as `PodSupervisorCore`
 /// decides. It outlives the node agent and communicates with it through files: it reads the desired
 /// state and writes the observed state (see `PodDirectory`). It has one thread, and sleeps while
 /// its containers produce no output.
@@ -87,7 +87,9 @@ public final class PodSupervisor {
     let deadline = Machine.now() + .milliseconds(500)
     do throws(Errno) {
       while try !lock.tryLock() {
-        guard Machine.now() < deadline, try directory.lockHolderProcess() == nil else { return false }
+        guard Machine.now() < deadline, try directory.lockHolderProcess() == nil else {
+          return false
+        }
         sleep(milliseconds: 5)
       }
       try lock.truncate(to: 0)
@@ -109,7 +111,8 @@ public final class PodSupervisor {
     } catch {
       throw .system("cannot start the pod supervisor in \(context.directory.path)", error)
     }
-    // Read the desired state after `listen`, so that no update notification is missed.
+    // Read the desired state after `setUpSignalsAndListener`, so that no update notification is
+    // missed.
     let desiredState: DesiredPodState?
     do throws(PodDirectoryError) {
       desiredState = try context.directory.readDesiredState()
@@ -157,7 +160,8 @@ public final class PodSupervisor {
           context,
           report: host.enqueue)
         attempts[spec.name] = attempt
-        recovered[spec.name] = try withHostFailure(to: "recover the running container") { () throws(Errno) in
+        recovered[spec.name] = try withHostFailure(to: "recover the running container") {
+          () throws(Errno) in
           try attempt.adopt(running.process)
         }
       } catch {

@@ -32,7 +32,9 @@ struct TerminationMessage {
     let reader = try LogFileReader(path: path, tailLines: Self.logLinesMax)
     var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
-    while case let bytes = try reader.readNextChunk(), !bytes.isEmpty { lines.append(bytes, into: &text) }
+    while case let bytes = try reader.readNextChunk(), !bytes.isEmpty {
+      lines.append(bytes, into: &text)
+    }
     return String(decoding: text.take().array.suffix(Self.logBytesMax), as: UTF8.self)
   }
 }

@@ -49,7 +49,9 @@ struct LocalFileSystem {
     let probe = try VolumeProgram("blkid").runAllowingFailure(
       ["-p", "-o", "export", source], timeout: Self.timeout)
     // blkid also exits with 2 if it cannot read the device, but then it prints an error.
-    if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty { return try formatDevice() }
+    if probe.exit.shellCode == 2, probe.output.isEmpty, probe.errors.isEmpty {
+      return try formatDevice()
+    }
     let lines = probe.output.text.split(byte: "\n").map(String.init)
     guard probe.hasSucceeded, let type = lines.lazy.compactMap({ $0.removingPrefix("TYPE=") }).first
     else {
@@ -63,7 +65,8 @@ struct LocalFileSystem {
     // With -M, fsck skips a device that another pod has mounted. The exit code 4 means that errors
     // remain.
     if !settings.isReadOnly,
-      try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit.shellCode
+      try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit
+        .shellCode
         & 4 != 0
     {
       throw HostFailure("the file system needs manual repair: on the node, run 'fsck \(source)'")

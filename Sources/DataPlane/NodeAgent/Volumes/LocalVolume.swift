@@ -135,7 +135,8 @@ struct LocalVolume {
       return try write(reason, to: reasonFile)
     }
     try image.format(from: image.mountPoint)
-    try withHostFailure(to: "remove \(data)") { () throws(Errno) in try Files.removeDirectory(data) }
+    try withHostFailure(to: "remove \(data)") { () throws(Errno) in try Files.removeDirectory(data)
+    }
     do throws(HostFailure) {
       try image.mount()
     } catch {
@@ -160,10 +161,13 @@ struct LocalVolume {
     defer { extendLifetime(lock) }
     if Files.exists(image.file) { try image.mount() }
     guard Files.exists(data) else { return false }
-    return try withHostFailure(to: "list \(data)") { () throws(Errno) in try !Files.list(data).isEmpty }
+    return try withHostFailure(to: "list \(data)") { () throws(Errno) in
+      try !Files.list(data).isEmpty
+    }
   }
 
-  /// Moves the data to the `DeletedVolumes` under a new name, from which no claim can recover it.
+  /// Moves the data to the `DeletedVolumeStore` under a new name, from which no claim can recover
+  /// it.
   func moveToDeletedVolumes() throws(HostFailure) {
     guard Files.exists(directory) else { return }
     let lock = try lock()
@@ -172,7 +176,8 @@ struct LocalVolume {
     try unmount()
     try withHostFailure(to: "move \(directory)") { () throws(Errno) in
       try DeletedVolumeStore(in: node.volumesPath)
-        .addVolume(directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
+        .addVolume(
+          directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
     }
   }
 
@@ -198,7 +203,8 @@ struct LocalVolume {
       throw HostFailure("waiting until the volume \(source) is deleted, to recover its data")
     }
     let isRecovered = try withHostFailure(to: "recover \(source)") { () throws(Errno) in
-      try DeletedVolumeStore(in: node.volumesPath).recoverVolume(source, claim: claim, to: directory)
+      try DeletedVolumeStore(in: node.volumesPath).recoverVolume(
+        source, claim: claim, to: directory)
     }
     guard isRecovered else {
       throw HostFailure(
@@ -253,7 +259,9 @@ struct LocalVolume {
           + "automatically")
     } catch {
       try unmount()
-      for pod in try node.listPodDirectories() { try VolumeDirectories(pod).killContainersAndUnmount(hostPath: data) }
+      for pod in try node.listPodDirectories() {
+        try VolumeDirectories(pod).killContainersAndUnmount(hostPath: data)
+      }
       throw error
     }
   }
@@ -269,7 +277,9 @@ struct LocalVolume {
       // Check for users only if the volume was already mounted. Pods' links to it survive a reboot,
       // but no pod runs before the volume has been mounted again.
       if wasMounted, try isInUse() { return false }
-      let space = try withHostFailure(to: "inspect \(data)") { () throws(Errno) in try Files.fileSystemSpace(data) }
+      let space = try withHostFailure(to: "inspect \(data)") { () throws(Errno) in
+        try Files.fileSystemSpace(data)
+      }
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
       try image.unmount()
       let growth = Result { () throws(HostFailure) in
@@ -285,7 +295,8 @@ struct LocalVolume {
   /// Whether a pod uses the volume. A terminated pod does not count, because its replacement may
   /// arrive before it is cleaned up.
   private func isInUse() throws(HostFailure) -> Bool {
-    try node.listPodDirectories().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
+    try node.listPodDirectories().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains
+    { pod in
       (try? pod.readDesiredState()?.isReleased != true) ?? true
     }
   }
@@ -306,7 +317,8 @@ struct LocalVolume {
   }
 
   private func write(_ text: String, to file: String) throws(HostFailure) {
-    try withHostFailure(to: "write \(file)") { () throws(Errno) in try Files.replace(file, with: Bytes(text))
+    try withHostFailure(to: "write \(file)") { () throws(Errno) in
+      try Files.replace(file, with: Bytes(text))
     }
   }
 }

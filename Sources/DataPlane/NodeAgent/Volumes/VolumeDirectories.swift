@@ -35,7 +35,8 @@ struct VolumeDirectories: Sendable {
   }
 
   private func ensureVolume(
-    _ backing: VolumeContents.BackingStorage, named name: String, _ owners: VolumeOwners, group: UInt32?
+    _ backing: VolumeContents.BackingStorage, named name: String, _ owners: VolumeOwners,
+    group: UInt32?
   ) throws(HostFailure) {
     let volumePath = "\(path)/\(name)"
     switch backing {
@@ -47,7 +48,9 @@ struct VolumeDirectories: Sendable {
     case .image(let layers):
       if Mounts.isMountPoint(volumePath) { return }
       let overlay = "\(path)/.mounts/\(name)"
-      try withHostFailure(to: "remove \(overlay)") { () throws(Errno) in try Mounts.removeTree(overlay) }
+      try withHostFailure(to: "remove \(overlay)") { () throws(Errno) in
+        try Mounts.removeTree(overlay)
+      }
       try ContainerRootFileSystem(path: volumePath, bundle: overlay).mount(
         layers: layers, users: owners.users)
     case .external: break
@@ -59,7 +62,8 @@ struct VolumeDirectories: Sendable {
     }
   }
 
-  private func ensureHostPathVolume(_ requested: HostPath, named name: String, group: UInt32?) throws(HostFailure)
+  private func ensureHostPathVolume(_ requested: HostPath, named name: String, group: UInt32?)
+    throws(HostFailure)
   {
     let node = NodeDirectory(containing: pod)
     var host = requested
@@ -162,7 +166,9 @@ struct VolumeDirectories: Sendable {
 
   /// Resolves the sources of a container's mounts. Call it before each start of the container,
   /// because a subPath may have changed.
-  func prepareBindMounts(_ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil)
+  func prepareBindMounts(
+    _ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil
+  )
     throws(HostFailure) -> [BindMount]
   {
     try MountSourceResolver(

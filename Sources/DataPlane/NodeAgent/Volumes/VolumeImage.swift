@@ -80,7 +80,9 @@ struct VolumeImage {
       }
     }
     // The exit codes below 4 mean that no error is left.
-    guard try Self.runProgramAllowingFailure("e2fsck", ["-p", file]).exit.shellCode >= 4 else { return }
+    guard try Self.runProgramAllowingFailure("e2fsck", ["-p", file]).exit.shellCode >= 4 else {
+      return
+    }
     throw HostFailure(
       "the volume's file system needs manual repair: on the node, back up the file \(file), "
         + "then run 'e2fsck -f \(file)'")
@@ -158,7 +160,9 @@ struct VolumeImage {
   // MARK: - Programs
 
   @discardableResult
-  private static func runProgram(_ name: String, _ arguments: String...) throws(HostFailure) -> String {
+  private static func runProgram(_ name: String, _ arguments: String...) throws(HostFailure)
+    -> String
+  {
     try VolumeProgram(name).run(arguments, timeout: programTimeout)
   }
 

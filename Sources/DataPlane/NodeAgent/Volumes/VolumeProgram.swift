@@ -15,7 +15,8 @@ struct VolumeProgram {
   ]
 
   init(_ name: String) throws(HostFailure) {
-    guard !name.contains(byte: "/"), let path = Process.findExecutable(name, path: SubprocessResult.searchPath)
+    guard !name.contains(byte: "/"),
+      let path = Process.findExecutable(name, path: SubprocessResult.searchPath)
     else {
       throw HostFailure(
         "\(name) is not installed on the node: install the \(Self.packages[name] ?? "e2fsprogs") "
@@ -37,7 +38,9 @@ struct VolumeProgram {
     return run.output.text
   }
 
-  func runAllowingFailure(_ arguments: [String], timeout: Duration) throws(HostFailure) -> SubprocessResult {
+  func runAllowingFailure(_ arguments: [String], timeout: Duration) throws(HostFailure)
+    -> SubprocessResult
+  {
     var program = ProcessSpecification(path, arguments)
     // mount(8) and fsck(8) start helpers.
     program.environment = ["PATH=" + SubprocessResult.searchPath]

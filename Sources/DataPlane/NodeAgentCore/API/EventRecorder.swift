@@ -64,7 +64,9 @@ public struct EventRecorder: Core {
     self.node = node
   }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.instant
     for event in events {
       switch event {

@@ -17,7 +17,8 @@ extension PodTokenRequest {
 
   public func parseResponse(status: Int, body: Bytes) -> Result<IssuedToken, HostFailure> {
     guard let response = try? JSONValue(parsing: body) else {
-      return .failure(makeFetchFailure("the API server returned status \(status) with invalid JSON"))
+      return .failure(
+        makeFetchFailure("the API server returned status \(status) with invalid JSON"))
     }
     guard let text = response["status"]?["token"]?.string, !text.isEmpty,
       let expiry = response["status"]?["expirationTimestamp"]?.string.flatMap(

@@ -134,7 +134,9 @@ extension AgentCore {
     guard pods[uid]?.canPlan == true else { return }
     configuration.crashContext?.set("pod", uid)
     defer { configuration.crashContext?.clear() }
-    if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) { requeuePod(uid, at: due) }
+    if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) {
+      requeuePod(uid, at: due)
+    }
     updateSourceWatches(of: uid, &context)
     if pods[uid]?.awaitsSources == true { return }
     let rejection = runAdmission(uid, &context)
@@ -177,7 +179,8 @@ extension AgentCore {
         pods[uid] = nil
         requeueTimes[uid] = nil
         nextProbeTimes[uid] = nil
-        reports.setDesiredValue(nil, at: keys.actualPodKey(uid), by: context.now + configuration.reportDelay)
+        reports.setDesiredValue(
+          nil, at: keys.actualPodKey(uid), by: context.now + configuration.reportDelay)
         context.effects.append(.runtime(.removePod(uid: uid)))
         return
       }
@@ -204,7 +207,9 @@ extension AgentCore {
       return requeuePod(uid, at: due)
     }
     pods[uid]?.handleSupervisorStart(now: context.now)
-    if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) { requeuePod(uid, at: due) }
+    if let due = pods[uid]?.clearSupervisorErrorIfStable(now: context.now) {
+      requeuePod(uid, at: due)
+    }
     context.effects.append(.runtime(.startSupervisor(uid: uid)))
   }
 

@@ -76,7 +76,8 @@ extension AgentCore {
 
   mutating func runServiceInformerTimers(_ context: inout StepContext) {
     for namespace in services.filter({ $0.value.informer.nextDue != nil }).keys.sorted() {
-      performServiceInformerAction(services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
+      performServiceInformerAction(
+        services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
     }
   }
 
@@ -96,11 +97,14 @@ extension AgentCore {
       }
       performServiceInformerAction(.changed([]), in: namespace, &context)
     case .changed(let changes):
-      for change in changes { services[namespace]?.updateRecord(change.key, to: change.value?.value) }
+      for change in changes {
+        services[namespace]?.updateRecord(change.key, to: change.value?.value)
+      }
       for (uid, spec) in services[namespace]?.takeExpandedPods() ?? [] {
         setPendingSpec(uid, spec, &context)
       }
-      performServiceInformerAction(services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
+      performServiceInformerAction(
+        services[namespace]?.informer.dueAction(now: context.now), in: namespace, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
       guard services[namespace]?.waiting.isEmpty == false else { return }

@@ -234,18 +234,25 @@ extension AgentCore {
       handleSourceDelivery(id, delivery, &context)
       return handleServicesDelivery(id, delivery, &context)
     }
-    performInformerAction(session.informer?.handle(delivery, now: context.now, random: &random), &context)
+    performInformerAction(
+      session.informer?.handle(delivery, now: context.now, random: &random), &context)
   }
 
   /// Performs the informer's requests, and applies its results.
-  private mutating func performInformerAction(_ next: Informer.Action?, _ context: inout StepContext) {
+  private mutating func performInformerAction(
+    _ next: Informer.Action?, _ context: inout StepContext
+  ) {
     switch next {
     case .list(let request): session.pendingList = sendStoreCall(.range(request), &context)
     case .listed(let found): handleDesiredStateList(found, &context)
     case .changed(let changes):
       for change in changes {
-        if let name = keys.volumeName(forKey: change.key) { updateVolume(name, change.value, &context) }
-        guard let uid = NodeStoreKeys.podUID(of: change.key, below: keys.desiredPods) else { continue }
+        if let name = keys.volumeName(forKey: change.key) {
+          updateVolume(name, change.value, &context)
+        }
+        guard let uid = NodeStoreKeys.podUID(of: change.key, below: keys.desiredPods) else {
+          continue
+        }
         if let entry = change.value {
           updatePod(uid, revision: entry.modRevision, value: entry.value, &context)
         } else {
@@ -370,7 +377,8 @@ extension AgentCore {
         "the store did not confirm a status update; starting a new session with the store", &context
       )
     case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      context.log("the store rejected a status update", [["cause", Self.failureDescription(result)]])
+      context.log(
+        "the store rejected a status update", [["cause", Self.failureDescription(result)]])
       reports.handleWriteFailure(write, retryAt: context.now + Self.rejectedWriteDelay)
     }
   }

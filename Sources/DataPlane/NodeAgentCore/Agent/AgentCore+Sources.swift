@@ -23,7 +23,8 @@ extension AgentCore {
         let revision = min(pods[uid]?.storedSpec?.revision ?? 0, session.informer?.revision ?? 0)
         sources[key]?.readers[uid] = revision
         sources[key]?.informer.requireRevision(revision)
-        performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+        performSourceInformerAction(
+          sources[key]?.informer.dueAction(now: context.now), with: key, &context)
       } else {
         // No minimum revision is needed, because a read that starts now returns data that is newer
         // than every pod. The response to an earlier read is dropped.
@@ -49,12 +50,14 @@ extension AgentCore {
     performSourceInformerAction(
       sources[key]?.informer.handle(delivery, now: context.now, random: &random), with: key,
       &context)
-    performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+    performSourceInformerAction(
+      sources[key]?.informer.dueAction(now: context.now), with: key, &context)
   }
 
   mutating func runSourceInformerTimers(_ context: inout StepContext) {
     for key in sources.filter({ $0.value.informer.nextDue != nil }).keys.inStoreOrder {
-      performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+      performSourceInformerAction(
+        sources[key]?.informer.dueAction(now: context.now), with: key, &context)
     }
   }
 
@@ -72,7 +75,8 @@ extension AgentCore {
       if let request = sources[key]?.informer.startWatch(watch) {
         context.effects.append(.store(.watch(watch, request)))
       }
-      performSourceInformerAction(sources[key]?.informer.dueAction(now: context.now), with: key, &context)
+      performSourceInformerAction(
+        sources[key]?.informer.dueAction(now: context.now), with: key, &context)
       notifyReaders(of: key, isChanged: true, &context)
     case .changed(let changes):
       if let last = changes.last { sources[key]?.updateContents(last.value?.value) }

@@ -73,7 +73,9 @@ extension AgentCore {
         planPod(uid, &context)
       }
     }
-    guard let revision = volumes.finishOperation(name, with: outcome, now: context.now) else { return }
+    guard let revision = volumes.finishOperation(name, with: outcome, now: context.now) else {
+      return
+    }
     let report = JSONValue.object(outcome.makeReport(forRevision: revision))
     reports.setDesiredValue(Bytes(report.text()), at: keys.actualVolumeKey(name), by: context.now)
   }

@@ -66,7 +66,8 @@ public struct AgentCore: Core, Sendable {
     indirect case nodeReport(NodeReport)
     /// The periodic measurement of the host's available resources.
     case resourcesMeasured([PressureSignal: AvailableResource])
-    /// The result of a `UsageScan`: the usage by pod UID, and the available resources afterwards.
+    /// The result of a `UsageScanRequest`: the usage by pod UID, and the available resources
+    /// afterwards.
     case usageScanned(
       PressureSignal, usage: [String: PodResourceUsage],
       available: [PressureSignal: AvailableResource])

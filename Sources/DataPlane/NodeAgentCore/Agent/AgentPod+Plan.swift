@@ -14,7 +14,8 @@ extension AgentPod {
     /// Whether the store has been unreachable since the agent started, for longer than the lease.
     let isInitialSyncOverdue: Bool
     let isAPIServerOptional: Bool
-    /// Whether the pod is waiting in the `StartQueue`. Only its images are pulled in the meantime.
+    /// Whether the pod is waiting in the `PodStartQueue`. Only its images are pulled in the
+    /// meantime.
     let isQueuedForStart: Bool
     /// The CSI volumes that pods may mount, by attachment name.
     let usableVolumes: [String: DesiredVolumeState.MountParameters]
@@ -28,7 +29,8 @@ extension AgentPod {
       node.isInitialSyncOverdue && sources == nil && observedState?.firstStart != nil
       && pod?.setup?.readsOnlyAPIAccess == true
     if let setup = pod?.setup, needsSandbox, !node.isQueuedForStart {
-      prerequisites.mountVolumes(setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
+      prerequisites.mountVolumes(
+        setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
       prerequisites.advanceSetup(
         setup, sources: usableSources, desiredState: desiredState,
         decodingContext: node.decodingContext, &context)
@@ -71,7 +73,8 @@ extension AgentPod {
   }
 
   private mutating func containerSpec(
-    of template: ContainerTemplate, in setup: ContainerPodSetup, on readySandbox: PodPlanner.ReadySandbox,
+    of template: ContainerTemplate, in setup: ContainerPodSetup,
+    on readySandbox: PodPlanner.ReadySandbox,
     _ node: NodeContext, _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     guard let sources = usableSources else {
@@ -85,6 +88,7 @@ extension AgentPod {
     var decodingContext = node.decodingContext
     decodingContext.sources = sources.variables
     decodingContext.addresses.assigned = readySandbox.addresses
-    return prerequisites.containerSpec(of: template, in: setup, decodingContext: decodingContext, &context)
+    return prerequisites.containerSpec(
+      of: template, in: setup, decodingContext: decodingContext, &context)
   }
 }

@@ -365,7 +365,9 @@ struct AgentPod: Sendable {
 
   /// Stores the observed state, and returns the names of the newly running containers.
   @discardableResult
-  private mutating func setObservedState(_ observedState: ObservedPodState?, at moment: ClockReading)
+  private mutating func setObservedState(
+    _ observedState: ObservedPodState?, at moment: ClockReading
+  )
     -> [String]
   {
     self.observedState = observedState

@@ -44,7 +44,8 @@ struct PodAdmission {
         ($0.metadata.name, $0.metadata.labels) = (node, StringMap(nodeLabels))
       }
       if !pod.selects(ObjectMeta(of: object.json)) {
-        return Self.predicateFailure("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
+        return Self.predicateFailure(
+          "NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
       }
     }
     let hasPortConflict = pod.hostPorts.contains { port in
@@ -122,7 +123,8 @@ extension AgentCore {
   mutating func runAdmission(_ uid: String, _ context: inout StepContext) -> PodFailure? {
     guard let pod = pods[uid], case .run = pod.intent else { return nil }
     let rejection =
-      pod.needsResize ? makePodAdmission(excluding: uid).rejection(ofResizeTo: pod.requirements) : nil
+      pod.needsResize
+      ? makePodAdmission(excluding: uid).rejection(ofResizeTo: pod.requirements) : nil
     pods[uid]?.resizeRejection = rejection
     if rejection != nil { requeuePod(uid, at: context.now + Self.retryDelay) }
     guard pod.admittedAt == nil else { return nil }
@@ -136,7 +138,9 @@ extension AgentCore {
       let forbidden = pod.pod?.setup.flatMap {
         configuration.network.admissionFailure(of: $0.sandbox)
       }
-      if let failure = forbidden ?? makePodAdmission(excluding: uid).admissionFailure(of: pod) { return failure }
+      if let failure = forbidden ?? makePodAdmission(excluding: uid).admissionFailure(of: pod) {
+        return failure
+      }
       if pod.pod?.setup != nil { startQueue.add(uid, now: context.now) }
     }
     pods[uid]?.admittedAt = context.moment

@@ -72,7 +72,9 @@ public struct ContainerEdits: Hashable, Sendable {
         ))
     }
     for entry in try reader["hooks"].list() {
-      let name = try entry["hookName"].convertValue("one of " + Self.hookNames.joined(separator: ", ")) {
+      let name = try entry["hookName"].convertValue(
+        "one of " + Self.hookNames.joined(separator: ", ")
+      ) {
         $0.string.flatMap { Self.hookNames.contains($0) ? $0 : nil }
       }
       let command = JSONValue.objectOmittingNils([
@@ -93,7 +95,8 @@ public struct ContainerEdits: Hashable, Sendable {
         options: ["rbind", "rprivate", $0.boolField(3) ? "ro" : "rw"])
     }
     deviceNodes = try response.repeatedMessageField(3).map {
-      DeviceNode(path: $0.stringField(1), hostPath: $0.stringField(2), permissions: $0.stringField(3))
+      DeviceNode(
+        path: $0.stringField(1), hostPath: $0.stringField(2), permissions: $0.stringField(3))
     }
   }
 
@@ -150,7 +153,9 @@ public struct ContainerEdits: Hashable, Sendable {
 
   /// The entries for `mounts` in config.json, parents first.
   var runtimeMounts: [JSONValue] {
-    mounts.sorted { VolumePath.components($0.target).count < VolumePath.components($1.target).count }.map {
+    mounts.sorted {
+      VolumePath.components($0.target).count < VolumePath.components($1.target).count
+    }.map {
       [
         "destination": .string($0.target), "type": .string($0.type), "source": .string($0.source),
         "options": .strings($0.options),

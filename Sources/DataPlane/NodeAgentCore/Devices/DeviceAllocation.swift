@@ -30,7 +30,9 @@ public struct DeviceAllocation: Hashable, Sendable {
   public func containerEdits(
     onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
   ) throws(HostFailure) -> ContainerEdits {
-    guard let containerResponse = try PluginMessage(decoding: response).repeatedMessageField(1).first else {
+    guard
+      let containerResponse = try PluginMessage(decoding: response).repeatedMessageField(1).first
+    else {
       throw HostFailure("the device plugin for \(resource) returned no allocation")
     }
     var edits = try ContainerEdits(containerResponse, onHost: onHost)
@@ -64,14 +66,17 @@ public struct DeviceAllocation: Hashable, Sendable {
         container: try entry["container"].string(), resource: try entry["resource"].string(),
         ids: try entry["ids"].requirePresent().strings(), boot: try entry["boot"].string(),
         requiresPreStart: try entry["preStart"].bool(),
-        response: try entry["response"].convertValue("Base64") { $0.string.flatMap { Base64.decode($0) } })
+        response: try entry["response"].convertValue("Base64") {
+          $0.string.flatMap { Base64.decode($0) }
+        })
     }
   }
 }
 
 extension DeviceAllocation {
   public init(
-    of ids: [String], for choice: DeviceCandidates, by plugin: DevicePlugin, response: PluginMessage,
+    of ids: [String], for choice: DeviceCandidates, by plugin: DevicePlugin,
+    response: PluginMessage,
     boot: String
   ) {
     self.init(

@@ -19,9 +19,12 @@ public struct DevicePlugin: Sendable {
     resource: String, endpoint: String
   ) {
     guard request.stringField(1) == version else {
-      throw HostFailure("the API version \"\(request.stringField(1))\" is not supported; use \(version)")
+      throw HostFailure(
+        "the API version \"\(request.stringField(1))\" is not supported; use \(version)")
     }
-    guard let endpoint = VolumePath.normalizedRelativePath(request.stringField(2)), !endpoint.isEmpty else {
+    guard let endpoint = VolumePath.normalizedRelativePath(request.stringField(2)),
+      !endpoint.isEmpty
+    else {
       throw HostFailure("the endpoint \"\(request.stringField(2))\" is not a relative path")
     }
     return (request.stringField(3), endpoint)
@@ -29,7 +32,9 @@ public struct DevicePlugin: Sendable {
 
   /// `options` is the response to `optionsCall`.
   public init(socket: String, options: PluginMessage) {
-    (self.socket, requiresPreStart, hasPreference) = (socket, options.boolField(1), options.boolField(2))
+    (self.socket, requiresPreStart, hasPreference) = (
+      socket, options.boolField(1), options.boolField(2)
+    )
   }
 
   /// Replaces the devices with those of a ListAndWatchResponse.
@@ -51,8 +56,10 @@ public struct DevicePlugin: Sendable {
       request: PluginMessage([1: .message(request)]))
   }
 
-  /// Reads the response to `preferenceCall`.
-  public static func parsePreferredDeviceIDs(_ response: PluginMessage) throws(HostFailure) -> [String] {
+  /// Reads the response to `preferredAllocationCall`.
+  public static func parsePreferredDeviceIDs(_ response: PluginMessage) throws(HostFailure)
+    -> [String]
+  {
     try response.messageField(1).repeatedStringField(1)
   }
 

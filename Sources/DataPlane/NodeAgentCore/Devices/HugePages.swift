@@ -40,7 +40,8 @@ public enum HugePages {
       ? (requested.count == 1 ? requested.first : nil)
       : text.removingPrefix("HugePages-").flatMap { Quantity($0) }?.value
     guard let size, requested.contains(size) else {
-      throw medium.expectationError("HugePages-SIZE, with a size of huge pages that the pod requests")
+      throw medium.expectationError(
+        "HugePages-SIZE, with a size of huge pages that the pod requests")
     }
     return size
   }

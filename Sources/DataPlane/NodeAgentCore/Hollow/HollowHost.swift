@@ -63,14 +63,18 @@ public struct HollowHost: Sendable {
     scheduleResponse(.prerequisite(uid: uid, event), after: moment)
   }
 
-  mutating func perform(_ operation: DesiredVolumeState, forVolume name: String, at moment: ClockReading)
-  {
+  mutating func perform(
+    _ operation: DesiredVolumeState, forVolume name: String, at moment: ClockReading
+  ) {
     let outcome =
-      random.randomBool(settings.failures) ? .failed("simulated failure") : simulateVolumeOperation(operation, name)
+      random.randomBool(settings.failures)
+      ? .failed("simulated failure") : simulateVolumeOperation(operation, name)
     scheduleResponse(.volume(name: name, outcome), after: moment)
   }
 
-  private mutating func simulateVolumeOperation(_ operation: DesiredVolumeState, _ name: String) -> VolumeOutcome {
+  private mutating func simulateVolumeOperation(_ operation: DesiredVolumeState, _ name: String)
+    -> VolumeOutcome
+  {
     switch operation {
     case .create(let bytes), .retain(let bytes), .recover(let bytes, _, _):
       volumes[name] = max(bytes, volumes[name] ?? 0)
@@ -97,7 +101,8 @@ public struct HollowHost: Sendable {
       return .sandbox(sandbox)
     case .attachNetwork:
       // These pods receive no traffic, so duplicate addresses are harmless.
-      let address = resources.address ?? "10.244.\(random.randomBelow(256)).\(1 + random.randomBelow(254))"
+      let address =
+        resources.address ?? "10.244.\(random.randomBelow(256)).\(1 + random.randomBelow(254))"
       resources.address = address
       return .addresses([address])
     case .writeVolumes(let contents, _): resources.volumes = contents

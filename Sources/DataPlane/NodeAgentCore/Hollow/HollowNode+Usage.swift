@@ -21,7 +21,8 @@ extension HollowNode {
 
   private static func annotatedUsage(of pod: StoredPodSpec) -> ResourceUsage {
     guard let json = try? JSONValue(parsing: pod.value) else { return .zero }
-    return ResourceUsage(annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
+    return ResourceUsage(
+      annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
   }
 }
 

@@ -117,7 +117,8 @@ public struct HollowNode: Core, Sendable {
       requestedWake = nil
       var changes: [HollowRuntime.RuntimeChange] = []
       runtime.advance(to: moment, into: &changes)
-      deliverToAgent(changes.map(agentEvent(of:)) + host.takeDueResponses(by: moment.instant), moment, &effects)
+      deliverToAgent(
+        changes.map(agentEvent(of:)) + host.takeDueResponses(by: moment.instant), moment, &effects)
       if let due = agentWake, due <= moment.instant {
         agentWake = nil
         deliverToAgent([.tick], moment, &effects)
@@ -224,7 +225,8 @@ public struct HollowNode: Core, Sendable {
       }
       runtime.updateDesiredState(uid, desiredState, at: moment, into: &changes)
     case .startSupervisor(let uid):
-      runtime.startSupervisor(uid, desiredState: disk[uid]?.desiredState, at: moment, into: &changes)
+      runtime.startSupervisor(
+        uid, desiredState: disk[uid]?.desiredState, at: moment, into: &changes)
     case .call(let call): response = .callCompleted(call, runtime.simulateCallResult(call))
     case .removePod(let uid):
       disk[uid] = nil

@@ -2,7 +2,7 @@ public import Base
 
 /// Simulates the pod runtime in memory. Containers start after small random delays, stop on
 /// request, and may exit by themselves, as init containers always do. Each pod is driven by the
-/// real `PodSupervision`. It is deterministic for a given seed.
+/// real `PodSupervisorCore`. It is deterministic for a given seed.
 public struct HollowRuntime: Sendable {
   public struct Settings: Equatable, Sendable {
     /// The maximum random start time of a container. With 0, it starts immediately.
@@ -122,7 +122,8 @@ public struct HollowRuntime: Sendable {
 
   /// Starts a supervisor, which reads the saved desired state.
   public mutating func startSupervisor(
-    _ uid: String, desiredState: DesiredPodState?, at moment: ClockReading, into changes: inout [RuntimeChange]
+    _ uid: String, desiredState: DesiredPodState?, at moment: ClockReading,
+    into changes: inout [RuntimeChange]
   ) {
     // The lock is held, so the second supervisor exits immediately.
     guard !isSupervised(uid) else {
@@ -133,13 +134,15 @@ public struct HollowRuntime: Sendable {
     pod.supervision = PodSupervisorCore(observedState: pod.observedState ?? ObservedPodState())
     pods[uid] = pod
     changes.append(.observed(uid: uid))
-    stepSupervisor(uid, .start(boot: boot, found: pod.recoveredContainers), at: moment, into: &changes)
+    stepSupervisor(
+      uid, .start(boot: boot, found: pod.recoveredContainers), at: moment, into: &changes)
     if let desiredState { updateDesiredState(uid, desiredState, at: moment, into: &changes) }
   }
 
   /// Delivers a newly saved desired state to the supervisor, if one is running.
   public mutating func updateDesiredState(
-    _ uid: String, _ desiredState: DesiredPodState, at moment: ClockReading, into changes: inout [RuntimeChange]
+    _ uid: String, _ desiredState: DesiredPodState, at moment: ClockReading,
+    into changes: inout [RuntimeChange]
   ) {
     stepSupervisor(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
   }
@@ -199,7 +202,8 @@ public struct HollowRuntime: Sendable {
   // MARK: - One supervisor
 
   private mutating func stepSupervisor(
-    _ uid: String, _ event: PodSupervisorCore.Event, at moment: ClockReading, into changes: inout [RuntimeChange]
+    _ uid: String, _ event: PodSupervisorCore.Event, at moment: ClockReading,
+    into changes: inout [RuntimeChange]
   ) {
     var effects: [PodSupervisorCore.Effect] = []
     pods[uid]?.supervision?.step([event], at: moment, into: &effects)
@@ -230,7 +234,9 @@ public struct HollowRuntime: Sendable {
     for result in responses { stepSupervisor(uid, result, at: moment, into: &changes) }
   }
 
-  private mutating func countEffectAndMaybeCrash(of uid: String, into changes: inout [RuntimeChange]) {
+  private mutating func countEffectAndMaybeCrash(
+    of uid: String, into changes: inout [RuntimeChange]
+  ) {
     effectCount += 1
     if effectCount == settings.crashAfterEffect || shouldInjectFault(settings.supervisorLosses) {
       killSupervisor(uid, into: &changes)
@@ -259,7 +265,8 @@ public struct HollowRuntime: Sendable {
       event = .exited(name: name, isObserved ? exit : nil)
     case .runTimeElapsed(let name, let identity, let exitPlan):
       guard exitPlan == pods[uid]?.exitPlan else { return }
-      return scheduleEvent(.exited(container: name, identity, exitPlan.exit), of: uid, due: scheduled.due)
+      return scheduleEvent(
+        .exited(container: name, identity, exitPlan.exit), of: uid, due: scheduled.due)
     case .tick: event = .tick
     }
     stepSupervisor(uid, event, at: moment, into: &changes)
@@ -310,7 +317,8 @@ public struct HollowRuntime: Sendable {
     at moment: ClockReading
   ) {
     guard let process = pods[uid]?.processes[name] else { return }
-    scheduleAfterRandomDelay(milliseconds, at: moment, uid, .exited(container: name, process.identity, exit))
+    scheduleAfterRandomDelay(
+      milliseconds, at: moment, uid, .exited(container: name, process.identity, exit))
   }
 
   private mutating func scheduleAfterRandomDelay(

@@ -69,7 +69,9 @@ struct PodPlanBuilder {
     if let grace = pod.stopGraceSeconds {
       for index in desiredState.containers.indices { stopContainer(index, graceSeconds: grace) }
     } else {
-      for spec in runnableContainers(pod, isFinished: isFinished) { reconcileContainer(spec, of: pod) }
+      for spec in runnableContainers(pod, isFinished: isFinished) {
+        reconcileContainer(spec, of: pod)
+      }
     }
     planEphemeralContainers(pod, isFinished: isFinished)
     removeContainers(notIn: pod)
@@ -183,7 +185,8 @@ struct PodPlanBuilder {
       } else if shouldRestart {
         let consecutiveRestarts = container.consecutiveRestarts(before: exit, backoff)
         let due =
-          (view.exitObservedTimes[spec.name] ?? now) + backoff.restartDelay(restarts: consecutiveRestarts)
+          (view.exitObservedTimes[spec.name] ?? now)
+          + backoff.restartDelay(restarts: consecutiveRestarts)
         if due <= now {
           startContainer(spec, of: pod, consecutiveRestarts: consecutiveRestarts + 1)
         } else {
@@ -194,7 +197,9 @@ struct PodPlanBuilder {
   }
 
   /// Adds the container's next attempt to the desired state, or requests its spec.
-  private mutating func startContainer(_ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0) {
+  private mutating func startContainer(
+    _ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0
+  ) {
     let last = desiredState[spec.name]
     // The observed state is ahead only after the desired state was lost. Its attempt must not run
     // again.
@@ -223,7 +228,9 @@ struct PodPlanBuilder {
 
   /// Applies new resources to a running container: in place, unless its resize policy requires a
   /// restart.
-  private mutating func resizeContainer(_ index: Int, to template: ContainerTemplate, graceSeconds: Int) {
+  private mutating func resizeContainer(
+    _ index: Int, to template: ContainerTemplate, graceSeconds: Int
+  ) {
     guard view.resizeRejection == nil,
       let current = desiredState.containers[index].spec.oci?.resources,
       current != template.resources

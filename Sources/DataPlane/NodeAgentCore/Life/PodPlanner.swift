@@ -70,7 +70,8 @@ public struct PodPlanner: Sendable {
     public var runtime = RuntimeClass.process
 
     public init(
-      intent: DesiredAction, desiredState: DesiredPodState? = nil, observedState: ObservedPodState? = nil,
+      intent: DesiredAction, desiredState: DesiredPodState? = nil,
+      observedState: ObservedPodState? = nil,
       isSupervised: Bool = false, exitObservedTimes: [String: Instant] = [:]
     ) {
       self.intent = intent

@@ -38,14 +38,18 @@ public struct ContainerLogOptions: Equatable, Sendable {
         let seconds = Int64(min(try Self.parseNonNegativeInt(name, value), 1 << 40))
         since = WallTime(milliseconds: now.milliseconds - seconds * 1000)
       case "sinceTime":
-        guard let time = WallTime(rfc3339: value) else { throw InvalidParameterError(parameter: name) }
+        guard let time = WallTime(rfc3339: value) else {
+          throw InvalidParameterError(parameter: name)
+        }
         since = time
       default: break
       }
     }
   }
 
-  private static func parseBool(_ name: String, _ value: String) throws(InvalidParameterError) -> Bool {
+  private static func parseBool(_ name: String, _ value: String) throws(InvalidParameterError)
+    -> Bool
+  {
     switch value {
     case "true", "1": return true
     case "false", "0": return false
@@ -53,7 +57,9 @@ public struct ContainerLogOptions: Equatable, Sendable {
     }
   }
 
-  private static func parseNonNegativeInt(_ name: String, _ value: String) throws(InvalidParameterError) -> Int {
+  private static func parseNonNegativeInt(_ name: String, _ value: String)
+    throws(InvalidParameterError) -> Int
+  {
     guard let count = Int(value), count >= 0 else { throw InvalidParameterError(parameter: name) }
     return count
   }

@@ -27,7 +27,8 @@ public struct DiskCounters: Equatable, Sendable {
   /// lines such as `8:0 Read 1`.
   public static func parseCgroupV1(operations: String, bytes: String) -> [DiskCounters] {
     var devices: [String: DiskCounters] = [:]
-    func parseCounters(_ text: String, _ fields: [Substring: WritableKeyPath<DiskCounters, Int64>]) {
+    func parseCounters(_ text: String, _ fields: [Substring: WritableKeyPath<DiskCounters, Int64>])
+    {
       for columns in text.split(byte: "\n").map({ $0.split(byte: " ") }) where columns.count == 3 {
         guard let field = fields[columns[1]], let number = Int64(columns[2]) else { continue }
         let device = String(columns[0])

@@ -25,7 +25,8 @@ public struct InterfaceCounters: Equatable, Sendable {
           drops: numbers[column + 3])
       }
       return InterfaceCounters(
-        name: String(fields[0]), received: directionCounters(at: 0), transmitted: directionCounters(at: 8))
+        name: String(fields[0]), received: directionCounters(at: 0),
+        transmitted: directionCounters(at: 8))
     }
   }
 }

@@ -15,7 +15,9 @@ extension NodeStats {
       pod.containers.map { Row($0, pod.labels(adding: ["container": $0.container.name])) }
     }
     Self.addUsageMetrics("node", of: [Row(host)], to: &writer) { $0 }
-    Self.addUsageMetrics("pod", of: pods.map { Row($0, $0.labels(adding: [:])) }, to: &writer) { $0.total }
+    Self.addUsageMetrics("pod", of: pods.map { Row($0, $0.labels(adding: [:])) }, to: &writer) {
+      $0.total
+    }
     Self.addUsageMetrics("container", of: containers, to: &writer) { $0.counters }
     Self.addStartTimeMetrics(of: containers, to: &writer)
     return writer.text
@@ -24,7 +26,9 @@ extension NodeStats {
   /// The response body of `/metrics/cadvisor`.
   public var cadvisorMetrics: String {
     var writer = MetricsWriter()
-    writer.addMetric("machine_cpu_cores", "Number of logical CPU cores.", of: [Row(processors)]) { $0 }
+    writer.addMetric("machine_cpu_cores", "Number of logical CPU cores.", of: [Row(processors)]) {
+      $0
+    }
     writer.addMetric(
       "machine_memory_bytes", "Total memory of the host, in bytes.", of: [Row(memoryBytes)]
     ) { $0 }
@@ -33,7 +37,9 @@ extension NodeStats {
     let times = counters.map { Row($0.cpuTime, $1.merging(["cpu": "total"]) { $1 }) }
     let workingSets = counters.map { Row($0.workingSetBytes, $1) }
     writer.addMetric("container_cpu_usage_seconds_total", Self.timeHelp, of: times) { $0.inSeconds }
-    writer.addMetric("container_memory_working_set_bytes", Self.workingSetHelp, of: workingSets) { $0 }
+    writer.addMetric("container_memory_working_set_bytes", Self.workingSetHelp, of: workingSets) {
+      $0
+    }
     Self.addStartTimeMetrics(of: labelled.map { Row($0, $1) }, to: &writer)
     let groups = labelled.compactMap { container, labels in container.group.map { Row($0, labels) }
     }
@@ -62,8 +68,9 @@ extension NodeStats {
     }
   }
 
-  private static func addStartTimeMetrics(of rows: [Row<ContainerStats>], to writer: inout MetricsWriter)
-  {
+  private static func addStartTimeMetrics(
+    of rows: [Row<ContainerStats>], to writer: inout MetricsWriter
+  ) {
     writer.addMetric(
       "container_start_time_seconds", "Container start time, in seconds since the Unix epoch.",
       of: rows
@@ -72,7 +79,9 @@ extension NodeStats {
     }
   }
 
-  private static func addThrottlingMetrics(of rows: [Row<CgroupStats>], to writer: inout MetricsWriter) {
+  private static func addThrottlingMetrics(
+    of rows: [Row<CgroupStats>], to writer: inout MetricsWriter
+  ) {
     let prefix = "container_cpu_cfs"
     writer.addMetric(
       "\(prefix)_periods_total", "Number of elapsed CPU limit enforcement periods.", of: rows
@@ -93,14 +102,17 @@ extension NodeStats {
     }
   }
 
-  private static func addMemoryMetrics(of rows: [Row<CgroupStats>], to writer: inout MetricsWriter) {
+  private static func addMemoryMetrics(of rows: [Row<CgroupStats>], to writer: inout MetricsWriter)
+  {
     writer.addMetric("container_memory_usage_bytes", "Total memory in use, in bytes.", of: rows) {
       $0.memoryBytes
     }
     writer.addMetric("container_memory_rss", "Anonymous memory, in bytes.", of: rows) {
       $0.anonymousBytes
     }
-    writer.addMetric("container_memory_cache", "Page cache memory, in bytes.", of: rows) { $0.cacheBytes }
+    writer.addMetric("container_memory_cache", "Page cache memory, in bytes.", of: rows) {
+      $0.cacheBytes
+    }
     writer.addMetric("container_memory_swap", "Swap in use, in bytes.", of: rows) { $0.swapBytes }
     writer.addMetric(
       "container_spec_memory_limit_bytes", "Memory limit in bytes, or 0 if unlimited.", of: rows
@@ -115,13 +127,18 @@ extension NodeStats {
   }
 
   private static func addLimitMetrics(of rows: [Row<CgroupStats>], to writer: inout MetricsWriter) {
-    writer.addMetric("container_spec_cpu_quota", "CPU limit, in microseconds per period.", of: rows) {
+    writer.addMetric("container_spec_cpu_quota", "CPU limit, in microseconds per period.", of: rows)
+    {
       $0.quotaMicroseconds
     }
-    writer.addMetric("container_spec_cpu_period", "Period of the CPU limit, in microseconds.", of: rows) {
+    writer.addMetric(
+      "container_spec_cpu_period", "Period of the CPU limit, in microseconds.", of: rows
+    ) {
       _ -> Int64? in CgroupValues.periodMicroseconds
     }
-    writer.addMetric("container_threads", "Number of threads in the container.", of: rows) { $0.threads }
+    writer.addMetric("container_threads", "Number of threads in the container.", of: rows) {
+      $0.threads
+    }
   }
 
   private static func addDiskMetrics(
@@ -132,7 +149,9 @@ extension NodeStats {
     }
     writer.addMetric("container_fs_reads_total", "Number of disk reads.", of: rows) { $0.reads }
     writer.addMetric("container_fs_writes_total", "Number of disk writes.", of: rows) { $0.writes }
-    writer.addMetric("container_fs_reads_bytes_total", "Bytes read from disk.", of: rows) { $0.readBytes }
+    writer.addMetric("container_fs_reads_bytes_total", "Bytes read from disk.", of: rows) {
+      $0.readBytes
+    }
     writer.addMetric("container_fs_writes_bytes_total", "Bytes written to disk.", of: rows) {
       $0.writtenBytes
     }
@@ -148,9 +167,13 @@ extension NodeStats {
     }
     let prefix = "container_network_\(verb)"
     writer.addMetric("\(prefix)_bytes_total", "Total bytes transferred.", of: rows) { $0.bytes }
-    writer.addMetric("\(prefix)_packets_total", "Total packets transferred.", of: rows) { $0.packets }
+    writer.addMetric("\(prefix)_packets_total", "Total packets transferred.", of: rows) {
+      $0.packets
+    }
     writer.addMetric("\(prefix)_errors_total", "Total network errors.", of: rows) { $0.errors }
-    writer.addMetric("\(prefix)_packets_dropped_total", "Total packets dropped.", of: rows) { $0.drops }
+    writer.addMetric("\(prefix)_packets_dropped_total", "Total packets dropped.", of: rows) {
+      $0.drops
+    }
   }
 }
 

@@ -55,7 +55,8 @@ public struct ProbeCounts: Sendable {
       }
     }
     var writer = MetricsWriter()
-    writer.addMetric("prober_probe_total", "Number of probes of a container, by result.", of: rows) { $0 }
+    writer.addMetric("prober_probe_total", "Number of probes of a container, by result.", of: rows)
+    { $0 }
     return writer.text
   }
 }

@@ -23,7 +23,8 @@ extension RunningPod {
       (claimStats[claim] ?? claimPaths[claim].flatMap(measure))?.shortage.map {
         OperationalProblem(
           .volumeFull,
-          subject: OperationalProblem.objectSubject("persistentvolumeclaim", namespace: name.namespace, name: claim),
+          subject: OperationalProblem.objectSubject(
+            "persistentvolumeclaim", namespace: name.namespace, name: claim),
           "the volume of persistentvolumeclaim/\(claim) in namespace \(name.namespace) is full: \($0)",
           fix: "delete files from it, or raise spec.resources.requests.storage of the PVC")
       }

@@ -16,21 +16,27 @@ extension CNIRequest {
       $0["name"]?.string == attachment.interfaceName && $0["sandbox"]?.string?.isEmpty == false
     }
     guard let index else {
-      throw Self.invalidFieldError("prevResult", "a result with the interface \(attachment.interfaceName)")
+      throw Self.invalidFieldError(
+        "prevResult", "a result with the interface \(attachment.interfaceName)")
     }
-    return previousResultEntries("ips").filter { $0["interface"]?.int64 == Int64(index) }.compactMap {
+    return previousResultEntries("ips").filter { $0["interface"]?.int64 == Int64(index) }.compactMap
+    {
       $0["address"]?.string?.split(byte: "/").first.flatMap { IPAddress(String($0)) }
     }
   }
 
   /// Whether `prevResult` lists a default route. A later plugin may have removed it.
   public func expectsDefaultRoute(_ family: IPFamily) -> Bool {
-    previousResultEntries("routes").contains { IPRange($0["dst"]?.string ?? "") == IPRange(all: family) }
+    previousResultEntries("routes").contains {
+      IPRange($0["dst"]?.string ?? "") == IPRange(all: family)
+    }
   }
 
   /// Returns the bridge port from the result of the `bridge` plugin, which lists the bridge first.
   public func bridgePort() throws(CNIError) -> String {
-    let onHost = previousResultEntries("interfaces").filter { $0["sandbox"]?.string?.isEmpty != false }
+    let onHost = previousResultEntries("interfaces").filter {
+      $0["sandbox"]?.string?.isEmpty != false
+    }
     guard onHost.count >= 2, let name = onHost[1]["name"]?.string, Self.isInterfaceName(name) else {
       throw Self.invalidFieldError("mode", "arp-suppression only directly after the bridge plugin")
     }
@@ -38,7 +44,8 @@ extension CNIRequest {
   }
 
   /// Returns `prevResult` with a new veth pair and its addresses and routes appended.
-  public func encodeResult(link: PodLink, hardwareAddress: [UInt8], addresses: [IPAddress]) -> Bytes {
+  public func encodeResult(link: PodLink, hardwareAddress: [UInt8], addresses: [IPAddress]) -> Bytes
+  {
     func macAddressJSON(_ bytes: [UInt8]) -> JSONValue {
       .string(bytes.map { Hex.encode(Bytes([$0])) }.joined(separator: ":"))
     }

@@ -173,7 +173,8 @@ public struct CNIRequest: Sendable {
     settings.overlay = overlay
     if configuration["mtu"] != nil || overlay != .hostRoutes {
       guard let mtu = configuration["mtu"]?.int64, (68...65535).contains(mtu) else {
-        throw Self.invalidFieldError("mtu", "a number from 68 to 65535; it is required with an overlay")
+        throw Self.invalidFieldError(
+          "mtu", "a number from 68 to 65535; it is required with an overlay")
       }
       settings.podMTU = UInt32(mtu)
     }
@@ -197,7 +198,8 @@ public struct CNIRequest: Sendable {
     }
   }
 
-  private func parseIPRanges(_ key: String, default values: [JSONValue] = []) throws(CNIError) -> [IPRange]
+  private func parseIPRanges(_ key: String, default values: [JSONValue] = []) throws(CNIError)
+    -> [IPRange]
   {
     let entries = (configuration[key] ?? .array(values)).array
     let ranges = (entries ?? []).compactMap { IPRange($0.string ?? "") }

@@ -7,7 +7,8 @@ public enum NFTScript {
     "add table \(family.nftName) \(table)\ndelete table \(family.nftName) \(table)\n"
   }
 
-  static func replaceTableScript(_ table: String, _ family: IPFamily, with chains: String) -> String {
+  static func replaceTableScript(_ table: String, _ family: IPFamily, with chains: String) -> String
+  {
     removeTableScript(table, family) + "table \(family.nftName) \(table) {\n\(chains)\n}\n"
   }
 }

@@ -64,7 +64,9 @@ public struct PodLink: Equatable, Sendable {
   public func hostPortScript(podAddress: IPAddress, serviceRange: IPRange) -> String {
     let (family, ip) = (podAddress.family, podAddress.family.nftName)
     let translations = ports.compactMap { port in
-      Self.nftMatchExpression(port, family).map { "\($0) dnat to \(IPEndpoint(podAddress, port: port.podPort))" }
+      Self.nftMatchExpression(port, family).map {
+        "\($0) dnat to \(IPEndpoint(podAddress, port: port.podPort))"
+      }
     }
     // IPv6 cannot route its loopback address to a pod.
     let (loopback, routable) = family == .v4 ? ("127.0.0.0/8", "") : ("::1", "ip6 daddr != ::1 ")

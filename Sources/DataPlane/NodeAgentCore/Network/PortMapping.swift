@@ -33,7 +33,8 @@ extension PortMapping {
       + spec["initContainers"].list().filter { CoreV1.Container($0).isSidecar }
     var mappings: [PortMapping] = []
     for container in containers {
-      for port in try container["ports"].list() where try port["hostPort"].nonNegativeInt() ?? 0 > 0 {
+      for port in try container["ports"].list() where try port["hostPort"].nonNegativeInt() ?? 0 > 0
+      {
         mappings.append(try PortMapping(port))
       }
     }
@@ -47,7 +48,9 @@ extension PortMapping {
       }
       return number
     }
-    guard let transport = Transport(rawValue: try port["protocol"].optionalText()?.lowercased() ?? "tcp")
+    guard
+      let transport = Transport(
+        rawValue: try port["protocol"].optionalText()?.lowercased() ?? "tcp")
     else { throw port["protocol"].expectationError("TCP, UDP or SCTP") }
     let address = try port["hostIP"].optionalText() ?? ""
     self.init(

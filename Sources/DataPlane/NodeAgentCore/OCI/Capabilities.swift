@@ -43,5 +43,7 @@ public struct Capabilities: OptionSet, Hashable, Sendable {
     Self.allNames.indices.filter { rawValue >> UInt64($0) & 1 == 1 }.map { Self.allNames[$0] }
   }
 
-  public func containsCapability(_ name: String) -> Bool { Capabilities(name: name).map(contains) ?? false }
+  public func containsCapability(_ name: String) -> Bool {
+    Capabilities(name: name).map(contains) ?? false
+  }
 }

@@ -83,7 +83,9 @@ public struct CgroupValues: Equatable, Sendable {
     var settings = [memoryLimitSetting(version)]
     switch version {
     case .v1:
-      if hasSwapAccounting { settings.append(FileSetting(version.swapFile, "\(memoryBytes ?? -1)")) }
+      if hasSwapAccounting {
+        settings.append(FileSetting(version.swapFile, "\(memoryBytes ?? -1)"))
+      }
       // The limit for memory plus swap must never be below the memory limit.
       if memoryBytes ?? .max > oldMemoryBytes ?? .max { settings.reverse() }
     case .v2:

@@ -17,8 +17,11 @@ struct ContainerMounts {
   ]
 
   /// A volume replaces a sandbox or kernel mount at the same path.
-  init(volumes: [BindMount], ofImage: [BindMount], sandbox: Sandbox, security: ContainerSecurityContext) {
-    var shared = sandbox.mounts.filter { mount in !volumes.contains { $0.isMountedAt(mount.target) } }
+  init(
+    volumes: [BindMount], ofImage: [BindMount], sandbox: Sandbox, security: ContainerSecurityContext
+  ) {
+    var shared = sandbox.mounts.filter { mount in !volumes.contains { $0.isMountedAt(mount.target) }
+    }
     for index in shared.indices where security.isRootReadOnly {
       if shared[index].target.hasPrefix("/etc/") { shared[index].access = .readOnly }
     }
@@ -73,9 +76,13 @@ struct ContainerMounts {
 
 extension BindMount {
   /// Whether a container path is this mount's target or below it.
-  func coversPath(_ path: String) -> Bool { pathComponents(path).starts(with: pathComponents(target)) }
+  func coversPath(_ path: String) -> Bool {
+    pathComponents(path).starts(with: pathComponents(target))
+  }
 
-  fileprivate func isMountedAt(_ path: String) -> Bool { pathComponents(path) == pathComponents(target) }
+  fileprivate func isMountedAt(_ path: String) -> Bool {
+    pathComponents(path) == pathComponents(target)
+  }
 
   fileprivate var options: [String] {
     switch access {

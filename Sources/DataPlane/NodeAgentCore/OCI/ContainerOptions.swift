@@ -40,7 +40,8 @@ public struct ContainerOptions: Hashable, Sendable {
     }
   }
 
-  private static func annotatedName(_ annotation: String, in metadata: MetaV1.ObjectMeta) throws(PodError)
+  private static func annotatedName(_ annotation: String, in metadata: MetaV1.ObjectMeta)
+    throws(PodError)
     -> String?
   {
     guard let name = metadata.annotations[annotation] else { return nil }

@@ -40,7 +40,8 @@ extension PodResources {
       let extra = overhead[keyPath: kind] ?? 0
       let request =
         podLevel.requests[keyPath: kind] ?? containers.peakTotal { $0.requests[keyPath: kind] ?? 0 }
-      let limit = podLevel.limits[keyPath: kind] ?? containers.peakTotal { $0.limits[keyPath: kind] }
+      let limit =
+        podLevel.limits[keyPath: kind] ?? containers.peakTotal { $0.limits[keyPath: kind] }
       let requested = saturatingSum(request ?? 0, extra)
       total.requests[keyPath: kind] = qosClass == .bestEffort || requested == 0 ? nil : requested
       total.limits[keyPath: kind] = limit.map { saturatingSum($0, extra) }
@@ -72,7 +73,8 @@ private struct ContainersInStartOrder {
 
   init(_ spec: PodReader) throws(PodError) {
     for reader in try spec["initContainers"].list() {
-      all.append((try ContainerResources(reader), try reader["restartPolicy"].optionalText() == "Always"))
+      all.append(
+        (try ContainerResources(reader), try reader["restartPolicy"].optionalText() == "Always"))
     }
     for reader in try spec["containers"].list() {
       all.append((try ContainerResources(reader), true))
@@ -105,5 +107,7 @@ extension PodReader {
       memoryBytes: isZeroQuantity("memory") ? nil : try self["memory"].readQuantity()?.value)
   }
 
-  private func isZeroQuantity(_ name: String) -> Bool { Quantity(json: self[name].value)?.isZero == true }
+  private func isZeroQuantity(_ name: String) -> Bool {
+    Quantity(json: self[name].value)?.isZero == true
+  }
 }

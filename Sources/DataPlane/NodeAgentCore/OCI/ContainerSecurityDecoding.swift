@@ -23,7 +23,8 @@ extension ContainerSecurityContext {
   init(_ container: PodReader, pod spec: PodReader) throws(PodError) {
     let (own, pod) = (container["securityContext"], spec["securityContext"])
     let unknown =
-      pod.unknownFieldPaths(excluding: Self.podFields) + own.unknownFieldPaths(excluding: Self.containerFields)
+      pod.unknownFieldPaths(excluding: Self.podFields)
+      + own.unknownFieldPaths(excluding: Self.containerFields)
     guard unknown.isEmpty else { throw .unsupported(fields: unknown) }
     func effectiveSecurityContext(of name: String) -> PodReader { own[name].isPresent ? own : pod }
     func effectiveField(_ name: String) -> PodReader { effectiveSecurityContext(of: name)[name] }
@@ -34,7 +35,8 @@ extension ContainerSecurityContext {
       if let id = try reader.readUserOrGroupID() { otherGroups.append(id) }
     }
     mergesImageGroups = try pod.hasDefaultValue("supplementalGroupsPolicy", "Merge", over: "Strict")
-    runsAsNonRoot = try effectiveSecurityContext(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
+    runsAsNonRoot =
+      try effectiveSecurityContext(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
     forbidsNewPrivileges = try own["allowPrivilegeEscalation"].ifPresent?.bool() == false
     isRootReadOnly = try own["readOnlyRootFilesystem"].ifPresent?.bool() ?? false
     isPrivileged = try own["privileged"].ifPresent?.bool() ?? false

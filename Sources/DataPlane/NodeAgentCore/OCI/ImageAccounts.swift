@@ -25,7 +25,8 @@ public struct ImageAccounts: Sendable {
   }
 
   /// Resolves the user from the security context, or else from the image's `user[:group]`.
-  func resolveUser(for security: ContainerSecurityContext, imageUser: String) throws(HostFailure) -> ContainerUser
+  func resolveUser(for security: ContainerSecurityContext, imageUser: String) throws(HostFailure)
+    -> ContainerUser
   {
     let requested = security.user.map { "\($0)" } ?? imageUser
     let parts = requested.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)

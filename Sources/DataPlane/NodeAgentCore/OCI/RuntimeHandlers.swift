@@ -20,7 +20,9 @@ public struct RuntimeHandlers: Hashable, Sendable {
   public var defaultProgram: String { programs[defaultName ?? Self.runc] ?? Self.runc }
 
   /// Chooses the default handler, and removes the other handlers whose program is not installed.
-  public func resolvingInstalledHandlers(isInstalled: (_ program: String) -> Bool) -> RuntimeHandlers {
+  public func resolvingInstalledHandlers(isInstalled: (_ program: String) -> Bool)
+    -> RuntimeHandlers
+  {
     let found = programs.filter { isInstalled($0.value) }
     let name = defaultName ?? [Self.runc, Self.crun].first { found[$0] != nil } ?? Self.runc
     var resolved = RuntimeHandlers(programs: found, defaultName: name)

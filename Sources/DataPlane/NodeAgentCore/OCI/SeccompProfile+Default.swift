@@ -24,7 +24,8 @@ extension SeccompProfile {
   private static let namespaceFlags: Int64 = 0x7E02_0000
 
   /// The profile without the calls that containerd denies to a container with these settings.
-  public func restricted(for security: ContainerSecurityContext, allowsNamespaces: Bool) -> SeccompProfile
+  public func restricted(for security: ContainerSecurityContext, allowsNamespaces: Bool)
+    -> SeccompProfile
   {
     var restrictions = Self.restrictions
     if !allowsNamespaces {
@@ -63,7 +64,9 @@ extension SeccompProfile {
   /// of clone3, so that call fails with ENOSYS, which makes the C library fall back to clone.
   private static var cloneRules: [JSONValue] {
     let flags = (0..<32).map { Int64(1) << $0 }.filter { $0 & namespaceFlags != 0 }
-    return [makeRule(["clone3"], errno: 38), makeRule(["clone"], where: ("MASKED_EQ", namespaceFlags, 0))]
+    return [
+      makeRule(["clone3"], errno: 38), makeRule(["clone"], where: ("MASKED_EQ", namespaceFlags, 0)),
+    ]
       + flags.map { makeRule(["clone"], errno: 1, where: ("MASKED_EQ", $0, $0)) }
   }
 

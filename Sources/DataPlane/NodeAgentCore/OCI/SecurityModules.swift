@@ -14,7 +14,8 @@ public struct SecurityModules: Equatable, Sendable {
 
   /// Returns the AppArmor profile to run under, and rejects labels that this host cannot enforce.
   /// SELinux options have no effect unless SELinux is in enforcing mode.
-  func resolveAppArmorProfile(for security: ContainerSecurityContext) throws(HostFailure) -> String? {
+  func resolveAppArmorProfile(for security: ContainerSecurityContext) throws(HostFailure) -> String?
+  {
     if security.hasSELinuxOptions, enforcesSELinux {
       throw HostFailure(
         "securityContext.seLinuxOptions is not supported on a node where SELinux is enforcing, "

@@ -25,7 +25,9 @@ public struct CSIDriver: Hashable, Sendable {
   public init(
     name: String, socket: String, info: PluginMessage, capabilities: PluginMessage
   ) throws(HostFailure) {
-    (self.name, self.socket, nodeID, volumesMax) = (name, socket, info.stringField(1), info.int64Field(2))
+    (self.name, self.socket, nodeID, volumesMax) = (
+      name, socket, info.stringField(1), info.int64Field(2)
+    )
     topology = try info.messageField(3).stringMapField(1)
     var known: Set<Capability> = []
     for entry in try capabilities.repeatedMessageField(1) {
@@ -120,14 +122,18 @@ public struct CSIDriver: Hashable, Sendable {
     makeNodeCall("NodeUnstageVolume", [1: .string(handle), 2: .string(path)])
   }
 
-  private static func makeNodeCall(_ method: String, _ fields: KeyValuePairs<UInt32, PluginMessage.FieldValue>)
+  private static func makeNodeCall(
+    _ method: String, _ fields: KeyValuePairs<UInt32, PluginMessage.FieldValue>
+  )
     -> PluginCall
   {
     PluginCall(method: "csi.v1.Node/" + method, request: PluginMessage(fields))
   }
 
   /// Returns a csi.v1.VolumeCapability.
-  private func volumeCapability(_ volume: CSIVolume, _ mount: MountRequest) -> PluginMessage.FieldValue {
+  private func volumeCapability(_ volume: CSIVolume, _ mount: MountRequest)
+    -> PluginMessage.FieldValue
+  {
     let mode = PluginMessage.FieldValue.message(PluginMessage([1: .number(accessMode(of: volume))]))
     if mount.isBlock { return .message(PluginMessage([1: .message(PluginMessage()), 3: mode])) }
     let group = has(.mountGroup) ? mount.group.map(String.init) : nil

@@ -17,7 +17,9 @@ public struct DRADriver: Sendable {
     )
   }
 
-  public func prepareCall(_ claim: PodResourceClaimAllocation) -> PluginCall { makeClaimCall("NodePrepareResources", claim) }
+  public func prepareCall(_ claim: PodResourceClaimAllocation) -> PluginCall {
+    makeClaimCall("NodePrepareResources", claim)
+  }
   public func unprepareCall(_ claim: PodResourceClaimAllocation) -> PluginCall {
     makeClaimCall("NodeUnprepareResources", claim)
   }
@@ -27,11 +29,15 @@ public struct DRADriver: Sendable {
     -> [String]
   {
     try claimResult(in: response, for: use.claim, errorField: 2, "prepare").repeatedMessageField(1)
-      .filter { use.includes(deviceOf: $0.repeatedStringField(1)) }.flatMap { $0.repeatedStringField(4) }
+      .filter { use.includes(deviceOf: $0.repeatedStringField(1)) }.flatMap {
+        $0.repeatedStringField(4)
+      }
   }
 
   /// Throws if the response to `unprepareCall` reports a failure.
-  public func checkUnprepared(_ response: PluginMessage, _ claim: PodResourceClaimAllocation) throws(HostFailure) {
+  public func checkUnprepared(_ response: PluginMessage, _ claim: PodResourceClaimAllocation)
+    throws(HostFailure)
+  {
     _ = try claimResult(in: response, for: claim, errorField: 1, "unprepare")
   }
 
@@ -53,9 +59,11 @@ public struct DRADriver: Sendable {
   }
 
   private func claimResult(
-    in response: PluginMessage, for claim: PodResourceClaimAllocation, errorField: UInt32, _ verb: String
+    in response: PluginMessage, for claim: PodResourceClaimAllocation, errorField: UInt32,
+    _ verb: String
   ) throws(HostFailure) -> PluginMessage {
-    let result = try response.repeatedMessageField(1).first { $0.stringField(1) == claim.uid }?.messageField(2)
+    let result = try response.repeatedMessageField(1).first { $0.stringField(1) == claim.uid }?
+      .messageField(2)
     let error = result?.stringField(errorField) ?? "the response does not mention the claim"
     guard let result, error.isEmpty else {
       throw HostFailure(

@@ -28,7 +28,8 @@ struct ContainerTemplate: Sendable {
     name = try reader["name"].requiredText()
     imageName = try reader["image"].optionalText() ?? ""
     pullPolicy =
-      try reader["imagePullPolicy"].optionalText().flatMap(ImageRequest.ImagePullPolicy.init) ?? .ifNotPresent
+      try reader["imagePullPolicy"].optionalText().flatMap(ImageRequest.ImagePullPolicy.init)
+      ?? .ifNotPresent
     resources = try ContainerResources(reader)
     // Apply the pod's limits to the container too, because language runtimes size their heaps and
     // thread pools by the container's own cgroup.
@@ -70,7 +71,8 @@ struct ContainerTemplate: Sendable {
   ) throws(PodError) -> ContainerSpec {
     try SupportedContainerFields.checkSupported(container: reader)
     let fields = setup.fieldResolver(for: decodingContext)
-    var expansion = try fields.resolveEnvironment(of: reader, over: ServiceEnvironmentVariables.makeVariables(fields.pod.value))
+    var expansion = try fields.resolveEnvironment(
+      of: reader, over: ServiceEnvironmentVariables.makeVariables(fields.pod.value))
     _ = try reader.probeCommands(containerCount: fields.containerCount)
     let fromImage = [image.user, image.workingDirectory, image.stopSignal]
     for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes]
@@ -146,7 +148,8 @@ struct ContainerTemplate: Sendable {
     oci.console.isTerminal = container.tty
     oci.stopSignal = container.lifecycle?.stopSignal ?? image.stopSignal
     oci.terminationMessagePath = try reader["terminationMessagePath"].optionalText() ?? ""
-    oci.fallsBackToLogs = try reader["terminationMessagePolicy"].optionalText() == "FallbackToLogsOnError"
+    oci.fallsBackToLogs =
+      try reader["terminationMessagePolicy"].optionalText() == "FallbackToLogsOnError"
     oci.target = try reader["targetContainerName"].optionalText() ?? ""
     return oci
   }

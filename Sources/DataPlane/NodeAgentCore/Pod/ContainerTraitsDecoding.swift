@@ -31,7 +31,8 @@ extension ContainerLifecycleSettings {
 
 extension PodReader {
   /// Reads a probe. Zero or a missing value selects the default, as in the API server.
-  fileprivate func readProbe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
+  fileprivate func readProbe(_ name: String, _ commands: [String: [String]]) throws(PodError)
+    -> Probe?
   {
     guard let reader = self[name].ifPresent else { return nil }
     guard let action = try readHandlerAction(name, of: self) else {
@@ -60,7 +61,8 @@ extension PodReader {
     var variables: [EnvironmentVariable] = []
     for variable in try self["env"].list() {
       variables.append(
-        EnvironmentVariable(try variable["name"].requiredText(), try variable["value"].optionalText() ?? "")
+        EnvironmentVariable(
+          try variable["name"].requiredText(), try variable["value"].optionalText() ?? "")
       )
     }
     var expansion = VariableExpansion(variables, containerCount: containerCount)
@@ -84,12 +86,17 @@ extension PodReader {
       guard command.first?.isEmpty == false else { throw .missing(field: exec.path + ".command") }
       return .exec(command)
     }
-    if let get = reader["httpGet"].ifPresent { return .httpGet(try get.readHTTPGetAction(of: container)) }
+    if let get = reader["httpGet"].ifPresent {
+      return .httpGet(try get.readHTTPGetAction(of: container))
+    }
     if let socket = reader["tcpSocket"].ifPresent {
-      return .tcpSocket(host: try socket["host"].optionalText() ?? "", port: try socket.resolvePort(of: container))
+      return .tcpSocket(
+        host: try socket["host"].optionalText() ?? "", port: try socket.resolvePort(of: container))
     }
     if let call = reader["grpc"].ifPresent {
-      return .grpc(port: try call.resolvePort(of: container), service: try call["service"].optionalText() ?? "")
+      return .grpc(
+        port: try call.resolvePort(of: container), service: try call["service"].optionalText() ?? ""
+      )
     }
     if let sleep = reader["sleep"].ifPresent {
       return .sleep(seconds: try sleep["seconds"].readSeconds() ?? 0)
@@ -97,7 +104,9 @@ extension PodReader {
     throw .unsupported(fields: [reader.path])
   }
 
-  private func readHTTPGetAction(of container: PodReader) throws(PodError) -> ContainerAction.HTTPGet {
+  private func readHTTPGetAction(of container: PodReader) throws(PodError)
+    -> ContainerAction.HTTPGet
+  {
     var get = ContainerAction.HTTPGet(port: try resolvePort(of: container))
     get.isSecure = try self["scheme"].optionalText() == "HTTPS"
     get.host = try self["host"].optionalText() ?? ""
@@ -105,7 +114,8 @@ extension PodReader {
     get.path = path.hasPrefix(bytes: "/") ? path : "/" + path
     for header in try self["httpHeaders"].list() {
       get.headers.append(
-        EnvironmentVariable(try header["name"].requiredText(), try header["value"].optionalText() ?? ""))
+        EnvironmentVariable(
+          try header["name"].requiredText(), try header["value"].optionalText() ?? ""))
     }
     return get
   }
@@ -127,7 +137,8 @@ extension PodReader {
       number = ports.first { $0.name == name && !name.isEmpty }?.containerPort
     }
     guard let number, (1...65_535).contains(number) else {
-      throw self["port"].expectationError("a number from 1 to 65535, or the name of a container port")
+      throw self["port"].expectationError(
+        "a number from 1 to 65535, or the name of a container port")
     }
     return Int(number)
   }

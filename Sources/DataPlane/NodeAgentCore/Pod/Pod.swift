@@ -1,7 +1,7 @@
 public import Base
 
 /// The part of a Kubernetes Pod (core/v1) that a node acts on. A pod that uses other fields is
-/// rejected (`ContainerFields`, `ProcessFields`).
+/// rejected (`SupportedContainerFields`, `HostProcessFieldSupport`).
 public struct Pod: Equatable, Sendable {
   public var name: String
   public var namespace: String

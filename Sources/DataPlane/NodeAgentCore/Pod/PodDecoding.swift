@@ -86,10 +86,12 @@ extension Pod {
     let main = try containers.decode(
       try spec["containers"].list(atMost: Self.containersMax), areInitContainers: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
-    guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].optionalText() ?? "Always") else {
+    guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].optionalText() ?? "Always")
+    else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
     }
-    let ownGrace = try spec["terminationGracePeriodSeconds"].readSeconds() ?? Self.graceSecondsDefault
+    let ownGrace =
+      try spec["terminationGracePeriodSeconds"].readSeconds() ?? Self.graceSecondsDefault
     let grace = try metadata["deletionGracePeriodSeconds"].readSeconds() ?? ownGrace
     self.init(
       name: try metadata["name"].requiredText(),
@@ -112,7 +114,8 @@ extension Pod {
     }
     if decodingContext.runtime == .containers {
       setup = try ContainerPodSetup(
-        decodingContext.isHollow ? ContainerPodSetup.strippedForHollowNode(pod) : pod, name: apiName,
+        decodingContext.isHollow ? ContainerPodSetup.strippedForHollowNode(pod) : pod,
+        name: apiName,
         clusterDomain: decodingContext.clusterDomain)
     }
     guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }

@@ -14,7 +14,8 @@ struct PodFieldResolver {
 
   /// Returns `base` followed by the container's variables, which may refer to it and override it. A
   /// host process keeps the variables of its first start, even if their sources change.
-  func resolveEnvironment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
+  func resolveEnvironment(of container: PodReader, over base: [EnvironmentVariable] = [])
+    throws(PodError)
     -> VariableExpansion
   {
     let declared = CoreV1.Container(container)
@@ -25,7 +26,8 @@ struct PodFieldResolver {
     }
     var environment = VariableExpansion(containerCount: containerCount)
     for variable in base {
-      try environment.defineVariable(variable.name, variable.value, field: "spec.enableServiceLinks")
+      try environment.defineVariable(
+        variable.name, variable.value, field: "spec.enableServiceLinks")
     }
     try addEnvFrom(of: container, to: &environment)
     for element in try container["env"].list() {
@@ -82,7 +84,9 @@ struct PodFieldResolver {
 
   /// Returns an object's data. Returns nil if the object is optional and missing, has not been read
   /// yet, or the node is hollow.
-  private func referencedData(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String: Bytes]? {
+  private func referencedData(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String:
+    Bytes]?
+  {
     guard let sources = decodingContext.sources, !decodingContext.isHollow else { return nil }
     let name = try reader["name"].requiredText()
     if let key = PodConfigSources.key(kind, name, in: namespace), let values = sources[key] {
@@ -124,7 +128,8 @@ struct PodFieldResolver {
           if let value = Self.textIfNoNUL(bytes), Self.isValidVariableName(name) {
             try environment.defineVariable(name, value, field: source.path)
           } else {
-            try environment.countAgainstLimit(bytes: name.utf8.count + bytes.count, field: source.path)
+            try environment.countAgainstLimit(
+              bytes: name.utf8.count + bytes.count, field: source.path)
           }
         }
       }

@@ -20,7 +20,9 @@ extension CoreV1.Pod {
 }
 
 extension PodReader {
-  func optionalText() throws(PodError) -> String? { try ifPresent?.convertValue("a string", Self.stringIfNoNUL) }
+  func optionalText() throws(PodError) -> String? {
+    try ifPresent?.convertValue("a string", Self.stringIfNoNUL)
+  }
 
   func requiredText() throws(PodError) -> String {
     guard let text = try optionalText(), !text.isEmpty else { throw .missing(field: path) }

@@ -32,7 +32,8 @@ public struct NodeAccessReview: Equatable, Sendable {
     call = Self.makeReviewCall("authorization", "SubjectAccessReview", .object(spec))
   }
 
-  private static func makeReviewCall(_ group: String, _ kind: String, _ spec: JSONValue) -> APICall {
+  private static func makeReviewCall(_ group: String, _ kind: String, _ spec: JSONValue) -> APICall
+  {
     let version = "\(group).k8s.io/v1"
     return .create(
       ["apiVersion": .string(version), "kind": .string(kind), "spec": spec],

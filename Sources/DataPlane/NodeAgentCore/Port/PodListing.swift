@@ -54,7 +54,9 @@ extension AgentCore {
         guard let pod = pods[uid], pod.hasSpec, let spec = pod.storedSpec, !spec.isKeyDeleted else {
           return nil
         }
-        return (spec.value, pod.makeStatusReport(backoff: configuration.backoff, host: nodeAddresses))
+        return (
+          spec.value, pod.makeStatusReport(backoff: configuration.backoff, host: nodeAddresses)
+        )
       })
   }
 }

@@ -23,7 +23,9 @@ struct AttemptPrerequisite<Value: Sendable>: Sendable {
     }
   }
 
-  mutating func requestIfNeeded(_ command: PrerequisiteCommand, _ context: inout PrerequisiteContext) {
+  mutating func requestIfNeeded(
+    _ command: PrerequisiteCommand, _ context: inout PrerequisiteContext
+  ) {
     guard value == nil, !isInProgress, context.hasReached(retries.due) else { return }
     isInProgress = true
     context.commands.append(command)

@@ -39,7 +39,8 @@ struct MountPrerequisite: Sendable {
   }
 
   /// Mounts and measures a volume that is attached, or needs no attachment.
-  mutating func mountAndMeasureIfDue(_ request: MountRequest, _ context: inout PrerequisiteContext) {
+  mutating func mountAndMeasureIfDue(_ request: MountRequest, _ context: inout PrerequisiteContext)
+  {
     attachmentWarningAt = nil
     let isDue =
       !isMounted || mountedVolumes != request.volumes

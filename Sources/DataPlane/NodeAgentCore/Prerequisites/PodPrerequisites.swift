@@ -113,7 +113,8 @@ struct PodPrerequisites: Sendable {
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.
   private mutating func fetchVolumeImages(
-    of setup: ContainerPodSetup, sources: ConfigSourceContents?, _ context: inout PrerequisiteContext
+    of setup: ContainerPodSetup, sources: ConfigSourceContents?,
+    _ context: inout PrerequisiteContext
   ) -> [String: [String]]? {
     let required = setup.volumes.images
     guard let secrets = required.isEmpty ? [] : setup.pullSecrets(in: sources) else { return nil }
@@ -147,7 +148,8 @@ struct PodPrerequisites: Sendable {
     if let cause = host.retries.cause { return cause }
     if case .failure(let error)? = contents { return error.message }
     let causes = tokens.values.filter { $0.text == nil }.compactMap(\.retries.cause)
-    return causes.min() ?? mounts.values.compactMap { $0.state.notMountedReason(of: $0.request) }.min()
+    return causes.min()
+      ?? mounts.values.compactMap { $0.state.notMountedReason(of: $0.request) }.min()
   }
 
   /// Whether something has failed, is missing, or must be pulled from a registry.
@@ -193,7 +195,8 @@ struct PodPrerequisites: Sendable {
   /// Returns the spec of the attempt whose image was requested last. Returns nil until its
   /// prerequisites are ready, or if `waitingReasons` has a reason for it.
   mutating func containerSpec(
-    of template: ContainerTemplate, in setup: ContainerPodSetup, decodingContext: PodDecodingContext,
+    of template: ContainerTemplate, in setup: ContainerPodSetup,
+    decodingContext: PodDecodingContext,
     _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     var decodingContext = decodingContext

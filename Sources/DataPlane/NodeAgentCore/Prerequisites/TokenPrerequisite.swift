@@ -14,7 +14,8 @@ struct TokenPrerequisite: Sendable {
   /// continuous requests.
   private static let ageMillisecondsMin: Int64 = 10_000
 
-  mutating func requestTokenIfDue(_ request: PodTokenRequest, _ context: inout PrerequisiteContext) {
+  mutating func requestTokenIfDue(_ request: PodTokenRequest, _ context: inout PrerequisiteContext)
+  {
     guard !isRequested, context.hasReached(retries.due ?? renewAt) else { return }
     isRequested = true
     context.commands.append(.token(request))

@@ -20,7 +20,9 @@ struct EvictionRank: Sendable {
 
   /// Returns why a node with these pressure conditions rejects the pod. Memory pressure alone
   /// rejects only pods that have no requests and do not tolerate it.
-  func admissionFailure(under pressures: Set<PressureCondition>, requirements: PodRequirements) -> PodFailure? {
+  func admissionFailure(under pressures: Set<PressureCondition>, requirements: PodRequirements)
+    -> PodFailure?
+  {
     if pressures.isEmpty || isCritical { return nil }
     if pressures == [.memory] {
       let taint = Taint(key: "node.kubernetes.io/memory-pressure", effect: .noSchedule)

@@ -28,7 +28,8 @@ struct PressureTracker: Sendable {
     metThresholds = []
     for isHard in [true, false] {
       for signal in PressureSignal.allCases {
-        evaluateThreshold(resources[signal], with: ThresholdKey(signal: signal, isHard: isHard), now: now)
+        evaluateThreshold(
+          resources[signal], with: ThresholdKey(signal: signal, isHard: isHard), now: now)
       }
     }
   }

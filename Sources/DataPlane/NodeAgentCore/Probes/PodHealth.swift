@@ -95,7 +95,9 @@ struct PodHealth: Sendable {
   }
 
   /// Returns the call for a container's preStop hook, or nil if it has already been started.
-  mutating func startPreStopCall(_ name: String, of target: ProbedPod, now: Instant) -> ContainerCall? {
+  mutating func startPreStopCall(_ name: String, of target: ProbedPod, now: Instant)
+    -> ContainerCall?
+  {
     guard preStops[name] == nil, let attempt = containers[name]?.attempt else { return nil }
     preStops[name] = PreStopHookState(attempt: attempt, since: now)
     return makeContainerCall(name, .preStop, target)
@@ -170,7 +172,9 @@ struct PodHealth: Sendable {
   var hasUnknownProbeResult: Bool { containers.values.contains(where: \.hasUnknownProbeResult) }
 
   /// Restores the probe results of an earlier agent process from its report.
-  mutating func restoreProbeResults(_ report: Bytes, observedState: ObservedPodState?) throws(JSONError) {
+  mutating func restoreProbeResults(_ report: Bytes, observedState: ObservedPodState?)
+    throws(JSONError)
+  {
     let status = CoreV1.Pod(value: try JSONValue(parsing: report)).status
     for container in status.initContainerStatuses + status.containerStatuses
     where container.containerID == observedState?[container.name]?.containerID ?? "" {

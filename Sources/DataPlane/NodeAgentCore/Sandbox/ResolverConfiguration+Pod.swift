@@ -8,7 +8,9 @@ extension ResolverConfiguration {
     servers = try reader["nameservers"].textList()
     searches = try reader["searches"].textList()
     options = try reader["options"].list().map { option throws(PodError) in
-      let (name, value) = (try option["name"].requiredText(), try option["value"].optionalText() ?? "")
+      let (name, value) = (
+        try option["name"].requiredText(), try option["value"].optionalText() ?? ""
+      )
       return value.isEmpty ? name : "\(name):\(value)"
     }
   }

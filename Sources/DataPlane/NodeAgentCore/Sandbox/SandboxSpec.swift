@@ -51,7 +51,8 @@ public struct SandboxSpec: Hashable, Sendable {
     aliases = try spec["hostAliases"].list().map { alias throws(PodError) in
       HostAlias(address: try alias["ip"].requiredText(), names: try alias["hostnames"].textList())
     }
-    guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].optionalText() ?? "ClusterFirst") else {
+    guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].optionalText() ?? "ClusterFirst")
+    else {
       throw .unsupported(fields: [spec.path + ".dnsPolicy"])
     }
     dnsPolicy = policy

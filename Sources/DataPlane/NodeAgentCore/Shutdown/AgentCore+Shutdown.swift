@@ -16,7 +16,8 @@ extension AgentCore {
   }
 
   /// Applies the active shutdown request. Terminating pods still stop if it is canceled.
-  mutating func handleShutdownRequest(_ request: NodeShutdownRequest?, _ context: inout StepContext) {
+  mutating func handleShutdownRequest(_ request: NodeShutdownRequest?, _ context: inout StepContext)
+  {
     guard request != shutdown?.request else { return }
     shutdown = request.map {
       ShutdownState(request: $0, criticalDue: context.now + $0.regularPodsTimeMax)
@@ -37,7 +38,8 @@ extension AgentCore {
       state.criticalDue = nil
     }
     for uid in podUIDs {
-      guard let pod = pods[uid], pod.storedSpec != nil, !pod.isTerminated, !isExemptFromShutdown(pod),
+      guard let pod = pods[uid], pod.storedSpec != nil, !pod.isTerminated,
+        !isExemptFromShutdown(pod),
         !pod.evictionRank.isCritical || state.criticalDue == nil
       else { continue }
       let failure = state.request.terminationFailure(isCritical: pod.evictionRank.isCritical)
@@ -70,6 +72,7 @@ extension AgentCore {
 
   private func hasStopped(_ pod: AgentPod) -> Bool {
     guard shutdown?.request.preservesPods == true else { return pod.isTerminated }
-    return isExemptFromShutdown(pod) || pod.hasNoRunningContainers && (pod.suspension != nil || !pod.shouldRun)
+    return isExemptFromShutdown(pod)
+      || pod.hasNoRunningContainers && (pod.suspension != nil || !pod.shouldRun)
   }
 }

@@ -29,7 +29,8 @@ struct ContainerStatusBuilder {
       // The desired state is missing if its file was corrupted. The restart rules then decide,
       // because a terminal phase that was reported by mistake could not be reverted.
       restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.shouldRestart(after: exit)
-      let delay = backoff.restartDelay(restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
+      let delay = backoff.restartDelay(
+        restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
       if restarts && delay > .zero {
         waiting = .waiting(
           reason: "CrashLoopBackOff", message: Self.backoffMessage(delay, of: name, in: pod))

@@ -212,7 +212,9 @@ public struct NodeReport: Hashable, Sendable {
       (Self.limitsUnenforcedCondition, !isolation.unenforcedLimits.isEmpty),
       (Self.containersUnavailableCondition, isolation.containerSupportError != nil),
     ]
-    let pressureConditions = PressureCondition.allCases.map { ($0.rawValue, pressures.contains($0)) }
+    let pressureConditions = PressureCondition.allCases.map {
+      ($0.rawValue, pressures.contains($0))
+    }
     return [("Ready", notReadyMessage == nil)] + pressureConditions + customConditions
   }
 

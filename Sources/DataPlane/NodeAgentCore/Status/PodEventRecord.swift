@@ -21,7 +21,8 @@ public struct PodEventRecord: Hashable, Sendable {
   public var reason: String
   public var message: String
 
-  public init(pod: PodIdentity, fieldPath: String, isWarning: Bool, reason: String, message: String) {
+  public init(pod: PodIdentity, fieldPath: String, isWarning: Bool, reason: String, message: String)
+  {
     self.pod = pod
     self.fieldPath = fieldPath
     self.isWarning = isWarning
@@ -49,7 +50,8 @@ struct EventMessage: Equatable, Sendable {
 
   func eventRecord(of pod: Pod) -> PodEventRecord {
     let lists = zip(
-      ContainerPodSetup.containerLists, [pod.initContainers, pod.containers, pod.ephemeralContainers])
+      ContainerPodSetup.containerLists,
+      [pod.initContainers, pod.containers, pod.ephemeralContainers])
     let list = lists.first { $0.1.contains { $0.name == container } }?.0
     return PodEventRecord(
       pod: pod.apiName, fieldPath: list.map { "spec.\($0){\(container ?? "")}" } ?? "",

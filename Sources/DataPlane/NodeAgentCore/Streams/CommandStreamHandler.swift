@@ -97,7 +97,8 @@ struct CommandStreamHandler: SessionStreamHandler {
     switch state {
     case .openingStreams(let pending) where pending.count > Self.pendingBytesMax:
       finish(
-        failedOutcome("the client sent too much input before it opened all of the session's streams"),
+        failedOutcome(
+          "the client sent too much input before it opened all of the session's streams"),
         &actions)
     case .openingStreams(let pending):
       state = .openingStreams(pending: pending + frame.encoded.array)
@@ -108,7 +109,9 @@ struct CommandStreamHandler: SessionStreamHandler {
 
   // MARK: - From the supervisor
 
-  mutating func handle(_ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction]) {
+  mutating func handle(
+    _ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction]
+  ) {
     switch event {
     case .received(let bytes):
       do {
@@ -163,5 +166,7 @@ struct CommandStreamHandler: SessionStreamHandler {
     if let stream = streamNumber(of: role) { actions.append(.client(.send(stream, bytes))) }
   }
 
-  private func streamNumber(of role: StreamRole) -> UInt32? { streams.first { $0.role == role }?.number }
+  private func streamNumber(of role: StreamRole) -> UInt32? {
+    streams.first { $0.role == role }?.number
+  }
 }

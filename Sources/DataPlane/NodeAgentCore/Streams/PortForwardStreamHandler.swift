@@ -83,7 +83,9 @@ struct PortForwardStreamHandler: SessionStreamHandler {
 
   // MARK: - From the pod
 
-  mutating func handle(_ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction]) {
+  mutating func handle(
+    _ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction]
+  ) {
     let stream = link.number
     guard let connection = connections[stream] else { return }
     switch event {

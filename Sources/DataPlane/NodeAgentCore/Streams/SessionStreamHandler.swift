@@ -5,7 +5,8 @@ import HTTP
 protocol SessionStreamHandler: Sendable {
   mutating func start(into actions: inout [StreamAction])
   mutating func handle(_ event: ClientStreamEvent, into actions: inout [StreamAction])
-  mutating func handle(_ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction])
+  mutating func handle(
+    _ event: PodConnectionEvent, on link: PodConnectionID, into actions: inout [StreamAction])
   /// Sends the final messages before the server closes the connection.
   mutating func interrupt(because reason: String, into actions: inout [StreamAction])
 }

@@ -90,7 +90,9 @@ public struct DesiredContainerState: Hashable, Sendable {
   /// restarted regardless of the restart policy.
   var isStoppedWithoutFailure: Bool { stop.map { !$0.isProbeFailure } ?? false }
 
-  public init(spec: ContainerSpec, attempt: Int, consecutiveRestarts: Int = 0, stop: StopRequest? = nil) {
+  public init(
+    spec: ContainerSpec, attempt: Int, consecutiveRestarts: Int = 0, stop: StopRequest? = nil
+  ) {
     self.spec = spec
     self.attempt = attempt
     self.consecutiveRestarts = consecutiveRestarts

@@ -26,11 +26,14 @@ extension OCIContainer {
 
   init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
-      imageName: try reader["imageName"].string(), image: try LocalImage(reader["image"].requirePresent())
+      imageName: try reader["imageName"].string(),
+      image: try LocalImage(reader["image"].requirePresent())
     )
     sandboxID = try reader["sandbox"].string()
     security = try ContainerSecurityContext(reader["security"].requirePresent())
-    for mount in try reader["mounts"].requirePresent().list() { mounts.append(try VolumeMount(mount)) }
+    for mount in try reader["mounts"].requirePresent().list() {
+      mounts.append(try VolumeMount(mount))
+    }
     resources = try ContainerResources(reader["resources"].requirePresent())
     console.hasInput = try reader["input"].bool()
     console.closesInputOnce = try reader["inputOnce"].bool()
@@ -126,7 +129,9 @@ extension Sandbox {
         count: try part["count"].integer())
     }
     processes = try reader["processes"].readEnumCase()
-    for mount in try reader["mounts"].requirePresent().list() { mounts.append(try BindMount(mount)) }
+    for mount in try reader["mounts"].requirePresent().list() {
+      mounts.append(try BindMount(mount))
+    }
   }
 }
 

@@ -84,7 +84,9 @@ extension DesiredPodState {
       isReleased: try file["released"].bool())
     if let reader = file.optionalMember("sandbox") { sandbox = try Sandbox(reader) }
     if let field = file.optionalMember("admittedAt") { admittedAt = try field.readTime() }
-    if let field = file.optionalMember("addresses") { addresses = try field.requirePresent().strings() }
+    if let field = file.optionalMember("addresses") {
+      addresses = try field.requirePresent().strings()
+    }
     if let reader = file.optionalMember("resources") { resources = try PodResources(reader) }
     if let field = file.optionalMember("oomOverride") {
       oomOverride = try field.readEnumCase() as PodResources.QoSClass
@@ -177,7 +179,8 @@ extension ObservedPodState {
     }
     let firstStart = try file.optionalMember("firstStart")?.readTime()
     self.init(
-      generation: try file["generation"].readBoundedInteger(), firstStart: firstStart, containers: containers)
+      generation: try file["generation"].readBoundedInteger(), firstStart: firstStart,
+      containers: containers)
   }
 }
 
@@ -256,7 +259,8 @@ extension ContainerExit {
 
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
-      attempt: Int(try reader["attempt"].readBoundedInteger(from: 1)), code: try reader["code"].integer(),
+      attempt: Int(try reader["attempt"].readBoundedInteger(from: 1)),
+      code: try reader["code"].integer(),
       signal: try reader["signal"].integer(), reason: try reader["reason"].readEnumCase(),
       message: try reader["message"].string(), startedAt: try reader["startedAt"].readTime(),
       finishedAt: try reader["finishedAt"].readTime(),

@@ -24,7 +24,9 @@ extension StateFileReader {
   /// its value fails.
   func optionalMember(_ name: String) -> Self? { value[name].map { _ in self[name] } }
 
-  func requirePresent() throws(PodFileError) -> Self { try convertValue("a value") { _ in ifPresent } }
+  func requirePresent() throws(PodFileError) -> Self {
+    try convertValue("a value") { _ in ifPresent }
+  }
 
   /// Reads a number that is small enough for arithmetic, even after conversion to nanoseconds.
   func readBoundedInteger(from minimum: Int64 = 0) throws(PodFileError) -> Int64 {

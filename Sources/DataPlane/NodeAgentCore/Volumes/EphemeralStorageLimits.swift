@@ -34,7 +34,8 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
       guard try (source["medium"].optionalText() ?? "").isEmpty else { continue }
       volumes.append(
         NamedLimit(
-          name: try volume["name"].requiredText(), limit: try Self.readLimit("sizeLimit", of: source)))
+          name: try volume["name"].requiredText(),
+          limit: try Self.readLimit("sizeLimit", of: source)))
     }
     // The pod's limit is the largest sum over containers that run at the same time.
     var runningTotal = Quantity.zero

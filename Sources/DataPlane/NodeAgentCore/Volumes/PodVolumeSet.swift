@@ -255,7 +255,8 @@ struct PodVolumeSet: Equatable, Sendable {
       throw unusable[name] ?? entry["name"].expectationError("the name of a volume in the pod")
     }
     guard volume.source.isBlock != !isBlock else {
-      throw entry["name"].expectationError("a volume with volumeMode \(isBlock ? "Block" : "Filesystem")")
+      throw entry["name"].expectationError(
+        "a volume with volumeMode \(isBlock ? "Block" : "Filesystem")")
     }
     return volume
   }

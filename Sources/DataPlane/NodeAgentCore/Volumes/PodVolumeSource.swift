@@ -21,7 +21,8 @@ enum PodVolumeSource: Hashable, Sendable {
     case "emptyDir": self = .fixed(try Self.parseEmptyDir(source, of: pod))
     case "hostPath": self = .fixed(.host(try HostPath(source)))
     case "image":
-      let policy = try source["pullPolicy"].optionalText().flatMap(ImageRequest.ImagePullPolicy.init)
+      let policy = try source["pullPolicy"].optionalText().flatMap(
+        ImageRequest.ImagePullPolicy.init)
       self = .image(reference: try source["reference"].requiredText(), policy ?? .ifNotPresent)
     case "nfs", "csi":
       try self.init(external: volume, volume: volumeName, persistent: nil, pod, name)
@@ -31,7 +32,9 @@ enum PodVolumeSource: Hashable, Sendable {
     case "ephemeral":
       try self.init(claim: "\(name.name)-\(volumeName)", source, volume: volumeName, pod, name)
     case "configMap", "secret", "downwardAPI", "projected":
-      self = .projected(try VolumeFileProjection.parseProjections(of: source, kind: kind, spec: pod.specReader, pod: name))
+      self = .projected(
+        try VolumeFileProjection.parseProjections(
+          of: source, kind: kind, spec: pod.specReader, pod: name))
     default: throw .unsupported(fields: [source.path])
     }
   }
@@ -67,12 +70,14 @@ enum PodVolumeSource: Hashable, Sendable {
   }
 
   private init(
-    claim claimName: String, _ source: PodReader, volume: String, _ pod: CoreV1.Pod, _ name: PodIdentity
+    claim claimName: String, _ source: PodReader, volume: String, _ pod: CoreV1.Pod,
+    _ name: PodIdentity
   ) throws(PodError) {
     let claim = PodReader(pod.json["claims"]?[claimName], path: "claims.\(claimName)")
     guard let persistent = try claim["volume"].optionalText() else {
       self = .pending(
-        try claim["problem"].optionalText() ?? "persistentvolumeclaim \"\(claimName)\" is not bound")
+        try claim["problem"].optionalText() ?? "persistentvolumeclaim \"\(claimName)\" is not bound"
+      )
       return
     }
     let spec = PodReader(claim["spec"].value, path: "PersistentVolume \(persistent): spec")
@@ -122,7 +127,8 @@ extension HostPath {
     kind = isBlockVolume ? .blockDevice : .directory
     guard !isBlockVolume else { return }
     fileSystem = LocalMountSettings(
-      type: try spec["local"]["fsType"].optionalText() ?? "", options: try spec["mountOptions"].textList(),
+      type: try spec["local"]["fsType"].optionalText() ?? "",
+      options: try spec["mountOptions"].textList(),
       isReadOnly: isReadOnly)
     if !isReadOnly {
       let context = pod.specReader["securityContext"]

@@ -16,7 +16,8 @@ extension VolumeMount {
     self.init(volume: try reader["name"].requiredText(), target: target)
     subPath = try Self.subPath(of: reader, environment: environment)
     propagation = try reader["mountPropagation"].readEnumCase() ?? .isolated
-    let recursion: RecursiveReadOnlyMode = try reader["recursiveReadOnly"].readEnumCase() ?? .disabled
+    let recursion: RecursiveReadOnlyMode =
+      try reader["recursiveReadOnly"].readEnumCase() ?? .disabled
     if CoreV1.VolumeMount(reader).readOnly {
       access = recursion == .disabled ? .readOnly : .recursivelyReadOnly
     }

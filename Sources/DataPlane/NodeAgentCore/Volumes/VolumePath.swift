@@ -20,8 +20,11 @@ public enum VolumePath {
     return escapes ? nil : parts.joined(separator: "/")
   }
 
-  /// Like `relative`, but for a file that the node writes. Names that start with `..` are reserved.
+  /// Like `normalizedRelativePath`, but for a file that the node writes. Names that start with `..`
+  /// are reserved.
   static func normalizedProjectedPath(_ path: String) -> String? {
-    normalizedRelativePath(path).flatMap { $0.isEmpty || $0.utf8.starts(with: "..".utf8) ? nil : $0 }
+    normalizedRelativePath(path).flatMap {
+      $0.isEmpty || $0.utf8.starts(with: "..".utf8) ? nil : $0
+    }
   }
 }

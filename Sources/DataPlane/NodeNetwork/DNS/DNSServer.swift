@@ -58,7 +58,8 @@ public final class DNSServer {
     do {
       port = try DNSListener(
         on: settings.address, inheriting: inherited, loop: loop,
-        namespaces: ClientNamespaceCache(read: settings.namespace), serves: { self.core.serves($0) },
+        namespaces: ClientNamespaceCache(read: settings.namespace),
+        serves: { self.core.serves($0) },
         receive: { self.handle(.received($0, from: $1)) })
     } catch {
       throw .listening(settings.address, error)
@@ -165,7 +166,9 @@ public final class DNSServer {
     }
     metrics.incrementCounter(.forwarded(upstream: attempt.upstream))
     UpstreamExchange(attempt, with: server, from: network, loop: loop).start { [self] outcome in
-      if case .failed = outcome { metrics.incrementCounter(.forwardFailed(upstream: attempt.upstream)) }
+      if case .failed = outcome {
+        metrics.incrementCounter(.forwardFailed(upstream: attempt.upstream))
+      }
       handle(.attemptEnded(attempt, outcome))
     }
   }

@@ -51,7 +51,8 @@ final class UpstreamExchange: TCPConnectionDelegate {
 
   private func sendByUDP() throws(Errno) {
     if port == nil {
-      port = try UDPPort(network.openDatagramSocket(to: server), loop: loop, receive: handleDatagram)
+      port = try UDPPort(
+        network.openDatagramSocket(to: server), loop: loop, receive: handleDatagram)
     }
     try port?.send(query.bytes, to: server)
   }

@@ -36,7 +36,9 @@ final class UpstreamNetwork {
   func openStreamSocket(to server: SocketAddress) throws(Errno) -> Socket {
     guard let worker else { return try .connect(to: server) }
     return Socket(
-      owning: try worker.runAndWait { () throws(Errno) in try Socket.connect(to: server).releaseDescriptor() }
+      owning: try worker.runAndWait { () throws(Errno) in
+        try Socket.connect(to: server).releaseDescriptor()
+      }
     )
   }
 }

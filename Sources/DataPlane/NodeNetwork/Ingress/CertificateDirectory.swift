@@ -83,7 +83,9 @@ struct CertificateDirectory: Sendable {
   }
 
   /// Re-encodes the chain and the key, so that no other content of a Secret reaches haproxy.
-  private static func encodePEM(_ chain: [Certificate], _ key: PrivateKey?) throws(CryptoError) -> Bytes {
+  private static func encodePEM(_ chain: [Certificate], _ key: PrivateKey?) throws(CryptoError)
+    -> Bytes
+  {
     var bytes: [UInt8] = []
     for certificate in chain { bytes += try certificate.pem().array }
     return Bytes(bytes + (try key?.pem().array ?? []))

@@ -59,7 +59,8 @@ struct HAProxy: Sendable {
     // old process whenever the new one finds a port in use.
     try ExternalDaemon.send(.user1, to: previous)
     try ExternalDaemon.send(.kill, to: previous.dropLast(Self.replacedProcessesMax))
-    guard let pid = Int32(try Files.read(filePath("haproxy.pid")).text.prefix(while: \.isNumber)) else {
+    guard let pid = Int32(try Files.read(filePath("haproxy.pid")).text.prefix(while: \.isNumber))
+    else {
       throw Failure("haproxy started but did not write a process ID to \(filePath("haproxy.pid"))")
     }
     return pid

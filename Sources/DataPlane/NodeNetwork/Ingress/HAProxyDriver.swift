@@ -48,7 +48,8 @@ struct HAProxyDriver: Sendable {
       }
       // Update the endpoints first, so that they stay current even if reloads keep failing.
       do { try updateEndpoints(to: desiredState.endpoints) } catch { running = nil }
-      return .served(faults: try applyRoutes(mergeRoutes(desiredState.records), desiredState.endpoints))
+      return .served(
+        faults: try applyRoutes(mergeRoutes(desiredState.records), desiredState.endpoints))
     } catch {
       merged = nil
       return .failed(reason: error is Errno ? "\(haproxy.directory): \(error)" : "\(error)")
@@ -91,12 +92,14 @@ struct HAProxyDriver: Sendable {
       guard let endpoints = desired[backend], endpoints != present,
         let servers = running?.table.servers(of: backend)
       else { continue }
-      for command in servers.updateCommands(from: try haproxy.executeAdminCommand(servers.listCommand), to: endpoints)
+      for command in servers.updateCommands(
+        from: try haproxy.executeAdminCommand(servers.listCommand), to: endpoints)
       {
         _ = try haproxy.executeAdminCommand(command)
       }
       // The response text differs between versions, so read the state back to verify the update.
-      guard servers.matches(endpoints, in: try haproxy.executeAdminCommand(servers.listCommand)) else {
+      guard servers.matches(endpoints, in: try haproxy.executeAdminCommand(servers.listCommand))
+      else {
         throw HAProxy.Failure("haproxy did not apply the endpoint update")
       }
       running?.endpoints[backend] = endpoints
@@ -106,7 +109,8 @@ struct HAProxyDriver: Sendable {
   private mutating func mergeRoutes(_ records: [String: IngressRecord]) throws -> MergedRoutes {
     if let merged, merged.records == records { return merged }
     try haproxy.makeDirectory()
-    let certificateResults = try certificates.syncFiles(Set(records.values.flatMap(\.allCertificates)))
+    let certificateResults = try certificates.syncFiles(
+      Set(records.values.flatMap(\.allCertificates)))
     var faults: [String: [IngressFault]] = [:]
     let table = RouteTable(records, certificateStatuses: certificateResults, faults: &faults)
     let result = MergedRoutes(records: records, table: table, faults: faults)

@@ -101,7 +101,8 @@ public final class IngressServer {
     backendCheckTimer = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
       guard let self else { return }
       backends.recordResults(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })
-      ProcessProblems.set(backends.unreachableBackendProblems { self.host.core.node(of: $1, in: $0) }, of: "backends")
+      ProcessProblems.set(
+        backends.unreachableBackendProblems { self.host.core.node(of: $1, in: $0) }, of: "backends")
     }
   }
 
@@ -149,7 +150,8 @@ public final class IngressServer {
       checkTimer.take()?.cancel()
       checkBackends(statistics: "")
     } else if checkTimer == nil {
-      checkTimer = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in self?.runHealthChecks()
+      checkTimer = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in
+        self?.runHealthChecks()
       }
     }
     guard !desiredState.records.isEmpty || driver.mayBeRunning else {

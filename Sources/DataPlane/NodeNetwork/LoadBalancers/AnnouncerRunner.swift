@@ -5,7 +5,7 @@ import NetworkModel
 import NodeNetworkCore
 import StoreClient
 
-/// Runs an `Announcer` against the host's network interfaces and the store.
+/// Runs a `LoadBalancerAnnouncer` against the host's network interfaces and the store.
 final class AnnouncerRunner {
   private let loop: EventLoop
   private let logger: Logger
@@ -51,7 +51,9 @@ final class AnnouncerRunner {
 
   private func readLinks() {
     do throws(Errno) {
-      if links == nil { links = try HostLinkMonitor(loop: loop) { [weak self] in self?.readLinks() } }
+      if links == nil {
+        links = try HostLinkMonitor(loop: loop) { [weak self] in self?.readLinks() }
+      }
       host.enqueue(.links(try HostLinkMonitor.readLinks()))
     } catch {
       // The read can fail if a device is removed meanwhile. Such a failure must not release any
@@ -90,7 +92,9 @@ final class AnnouncerRunner {
     }
     for binding in Set(groups.keys).subtracting(bindings) { groups[binding] = nil }
     for binding in bindings where groups[binding] == nil {
-      guard let group = binding.address.ipv6.map(NeighbourRequest.solicitedNodeGroup) else { continue }
+      guard let group = binding.address.ipv6.map(NeighbourRequest.solicitedNodeGroup) else {
+        continue
+      }
       groups[binding] = try MulticastGroupMembership(group, link: binding.link.index)
     }
   }

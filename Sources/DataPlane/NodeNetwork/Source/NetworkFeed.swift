@@ -23,7 +23,8 @@ public final class NetworkFeed {
 
   /// `deliver` is never called before this returns.
   public init(
-    _ origin: Origin, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkChangeBatch) -> Void
+    _ origin: Origin, loop: EventLoop, logger: Logger,
+    deliver: @escaping (NetworkChangeBatch) -> Void
   ) throws(Failure) {
     switch origin {
     case .file(let path):

@@ -72,15 +72,19 @@ public struct NameServer {
       continueResolving(request, at: now, into: &effects)
     case .resolverRead(var request, let resolver):
       let (name, client) = (request.question.name, request.client.endpoint.address)
-      request.setSearchNames(expansion.remainingSearchNames(after: name, of: client, resolver: resolver, at: now))
+      request.setSearchNames(
+        expansion.remainingSearchNames(after: name, of: client, resolver: resolver, at: now))
       continueResolving(request, at: now, into: &effects)
     case .attemptEnded(let attempt, let outcome):
-      guard let completed = forwarder.finishAttempt(attempt, outcome, at: now, into: &effects) else {
+      guard let completed = forwarder.finishAttempt(attempt, outcome, at: now, into: &effects)
+      else {
         return
       }
       cache.insert(completed.answer, for: attempt.lookup, at: now)
       let answer = cache.answer(to: attempt.lookup, at: now) ?? completed.answer.withTTL(seconds: 0)
-      for request in completed.requests { continueResolving(request, with: answer, at: now, into: &effects) }
+      for request in completed.requests {
+        continueResolving(request, with: answer, at: now, into: &effects)
+      }
     case .stubDomainAdded(let domain, let servers): forwarder.setUpstreams(servers, for: domain)
     case .upstreamsChanged(let addresses):
       forwarder.setUpstreams(addresses)

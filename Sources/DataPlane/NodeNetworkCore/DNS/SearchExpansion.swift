@@ -53,7 +53,8 @@ struct SearchExpansion {
     // namespace `br`, the second step for `www.shop.com.br` looks like the first one for
     // `www.shop.com`.
     for step in steps where step.relativeName(in: first) != nil {
-      laterSteps.insert((), for: SearchStep(client: client, name: step), until: now + Self.searchTimeMax)
+      laterSteps.insert(
+        (), for: SearchStep(client: client, name: step), until: now + Self.searchTimeMax)
     }
     // Do not expand a search list that has an invalid name, because C libraries differ in how they
     // handle one.

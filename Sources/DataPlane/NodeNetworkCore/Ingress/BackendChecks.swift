@@ -58,13 +58,16 @@ public struct BackendChecks: Sendable {
     }
   }
 
-  public func unreachableBackendProblems(nodeOf: (ServiceName, IPAddress) -> String?) -> [OperationalProblem] {
+  public func unreachableBackendProblems(nodeOf: (ServiceName, IPAddress) -> String?)
+    -> [OperationalProblem]
+  {
     failures.filter { $1.count >= Self.failuresMin }.map { backend, failure in
       let service = backend.service
       let node = nodeOf(service, failure.endpoint.address).map { " on \($0)" } ?? ""
       return OperationalProblem(
         .ingressBackend,
-        subject: OperationalProblem.objectSubject("service", namespace: service.namespace, name: service.name),
+        subject: OperationalProblem.objectSubject(
+          "service", namespace: service.namespace, name: service.name),
         "the Ingress proxy cannot connect to the ready endpoints of the Service \(service), such "
           + "as \(failure.endpoint)\(node): \(failure.reason)",
         fix: "check that the pods listen on that port, and that no NetworkPolicy or firewall rule"

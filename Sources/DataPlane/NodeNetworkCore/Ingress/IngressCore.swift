@@ -71,7 +71,9 @@ public struct IngressCore: Core, Sendable {
     endpoints.node(of: address, in: service)
   }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     if store.revision != accepted.revision, inFlight == nil { acceptChanges(now: now, &effects) }

@@ -65,7 +65,9 @@ public struct RouteTable: Equatable, Sendable {
     var certificateScopes: [String: HostScope] = [:]
     for (name, record) in ranked {
       owners[name] = OwnerSettings(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
-      var found = record.policy.upstream.certificates.flatMap { addCertificate($0, certificateStatuses[$0]) }
+      var found = record.policy.upstream.certificates.flatMap {
+        addCertificate($0, certificateStatuses[$0])
+      }
       let canConnect = found.isEmpty
       for listener in record.listeners { found += addListener(listener, of: name) }
       for var route in record.routes {
@@ -101,7 +103,9 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  private mutating func addRoute(_ entry: Entry, claims: inout [RouteMatchKey: Entry]) -> [IngressFault] {
+  private mutating func addRoute(_ entry: Entry, claims: inout [RouteMatchKey: Entry])
+    -> [IngressFault]
+  {
     let route = entry.route
     let claim = RouteMatchKey(
       host: route.host, key: route.key, listener: route.listener.map(name),
@@ -138,7 +142,9 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  private mutating func addCertificate(_ certificate: IngressRecord.Certificate, _ status: CertificateStatus?)
+  private mutating func addCertificate(
+    _ certificate: IngressRecord.Certificate, _ status: CertificateStatus?
+  )
     -> [IngressFault]
   {
     switch status {
@@ -175,7 +181,9 @@ public struct RouteTable: Equatable, Sendable {
     listener.isStandard || defaultListeners.contains(listener) ? listener.scheme : "\(listener)"
   }
 
-  private mutating func addListener(_ listener: IngressListener, of record: String) -> [IngressFault] {
+  private mutating func addListener(_ listener: IngressListener, of record: String)
+    -> [IngressFault]
+  {
     guard name(of: listener) != listener.scheme else { return [] }
     let other = IngressListener(port: listener.port, usesTLS: !listener.usesTLS)
     guard additionalListeners[other] == nil, !defaultListeners.contains(other) else {

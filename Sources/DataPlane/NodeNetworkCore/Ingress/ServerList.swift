@@ -22,7 +22,9 @@ public struct ServerList {
     if settings.isSticky {
       lines.append("use-server %[var(txn.server)] if { var(txn.server) -m found }")
     }
-    lines += sortedUniqueEndpoints(endpoints).map { "server \(serverDefinition(of: $0, weight: $1))" }
+    lines += sortedUniqueEndpoints(endpoints).map {
+      "server \(serverDefinition(of: $0, weight: $1))"
+    }
     return lines.joined(separator: "\n  ")
   }
 
@@ -58,7 +60,8 @@ public struct ServerList {
 
   /// The fourth column has a server's name, the seventh the reasons for which it is in maintenance,
   /// and the eighth its weight.
-  private static func parseServers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)] {
+  private static func parseServers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)]
+  {
     let rows = listing.split(byte: "\n").map { $0.split(byte: " ") }
       .filter { $0.count > 7 && Int($0[0]) != nil }
     return rows.reduce(into: [:]) { $0[String($1[3])] = ($1[6] == "0", Int($1[7])) }
@@ -74,7 +77,9 @@ public struct ServerList {
   }
 
   /// Sorts the endpoints, and drops hash collisions, which would keep haproxy from starting.
-  private func sortedUniqueEndpoints(_ endpoints: [IPEndpoint: Int]) -> [(key: IPEndpoint, value: Int)] {
+  private func sortedUniqueEndpoints(_ endpoints: [IPEndpoint: Int]) -> [(
+    key: IPEndpoint, value: Int
+  )] {
     var names: Set<String> = []
     return endpoints.sorted(by: <).filter { names.insert(serverName(of: $0.key)).inserted }
   }

@@ -94,11 +94,15 @@ public struct PolicyCore: Core, Sendable {
     changeTables { $0.setPod(pod, in: pod.namespace, from: .settings) }
   }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.instant
     for event in events { handle(event, now: now, &effects) }
     if follower.isListed { cache = nil }
-    if let listDeadline, listDeadline <= now, let bytes = cache.take() { restoreFromCache(bytes, &effects) }
+    if let listDeadline, listDeadline <= now, let bytes = cache.take() {
+      restoreFromCache(bytes, &effects)
+    }
     if let entries = follower.takeCacheUpdate() {
       effects.append(.save(hasPolicies ? CacheFile.encode(entries) : nil))
     }
@@ -213,7 +217,9 @@ public struct PolicyCore: Core, Sendable {
       guard let outcome = outcomes[writers[index].table.family] else { continue }
       writers[index].handle(outcome, now: now, &effects)
     }
-    guard writers.contains(where: \.isRetryPending) else { return admitOrRejectPods(uids, &effects) }
+    guard writers.contains(where: \.isRetryPending) else {
+      return admitOrRejectPods(uids, &effects)
+    }
     waiting = uids + waiting
   }
 

@@ -36,7 +36,8 @@ struct PolicyFollower: Sendable {
       if !isListed { isCacheOutdated = true }
       isListed = true
       return records + previous.subtracting(known).compactMap { decodeRecord(at: $0.bytes, nil) }
-    case .changed(let changes): return changes.compactMap { decodeRecord(at: $0.key, $0.value?.value) }
+    case .changed(let changes):
+      return changes.compactMap { decodeRecord(at: $0.key, $0.value?.value) }
     // Do not log this, because the agent's own session already reports that the store is
     // unavailable.
     case .paused: return []

@@ -52,7 +52,8 @@ struct PolicyTable: Sendable {
 
   mutating func apply(_ record: PolicyRecord) {
     switch record {
-    case .pod(let namespace, let name, let pod): setPod(pod, in: namespace, from: .store(name: name))
+    case .pod(let namespace, let name, let pod):
+      setPod(pod, in: namespace, from: .store(name: name))
     case .namespace(let name, let labels):
       guard namespaces[name] != labels else { return }
       let namespacePods = (pods[name] ?? [:]).values
@@ -91,7 +92,9 @@ struct PolicyTable: Sendable {
     for case (let delta, let pod?) in [(1, pod), (-1, old)] {
       adjustPeerCounts(delta, pod)
       guard case .agent = source else { continue }
-      for rules in (policies[namespace] ?? [:]).values { adjustSubjectCounts(delta, pod, of: rules) }
+      for rules in (policies[namespace] ?? [:]).values {
+        adjustSubjectCounts(delta, pod, of: rules)
+      }
     }
     pods[namespace, default: [:]][source] = pod
     if pods[namespace]?.isEmpty == true { pods[namespace] = nil }
@@ -134,9 +137,11 @@ struct PolicyTable: Sendable {
     let wasEmpty = contents.isEmpty(rules.subjects)
     contents.adjustReferenceCounts(delta, pod.elements, in: rules.subjects)
     if wasEmpty || contents.isEmpty(rules.subjects) { activePoliciesMayChange = true }
-    contents.adjustReferenceCounts(delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
+    contents.adjustReferenceCounts(
+      delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
     for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {
-      contents.adjustReferenceCounts(delta, pod.elements, in: IsolationRules.isolatedPodSet(direction))
+      contents.adjustReferenceCounts(
+        delta, pod.elements, in: IsolationRules.isolatedPodSet(direction))
     }
   }
 

@@ -51,7 +51,8 @@ public enum StringFormat: String, Sendable {
     let texts: [StringFormat: String] = [
       .bsonobjectid: #"\h{24}"#, .email: #"\s*(\#(address)|[^<>]*<\#(address)>)\s*"#,
       .mac: hardware.joined(separator: "|") + #"|((\h{4}\.){2,3}|(\h{4}\.){9})\h{4}"#,
-      .uuid: uuidPattern(#"\h"#, #"\h"#), .uuid3: uuidPattern("3", #"\h"#), .uuid4: uuidPattern("4", "[89ab]"),
+      .uuid: uuidPattern(#"\h"#, #"\h"#), .uuid3: uuidPattern("3", #"\h"#),
+      .uuid4: uuidPattern("4", "[89ab]"),
       .uuid5: uuidPattern("5", "[89ab]"), .ssn: #"\d{3}[- ]\d\d[- ]\d{4}"#,
       .hexcolor: #"#?(\h{3}){1,2}"#, .rgbcolor: #"rgb\(\#(level),\#(level),\#(level)\)"#,
       .hostname: #"[\pL\pS\d]([-\pL\pS\d]*[\pL\pS\d])?"#,
@@ -73,7 +74,8 @@ public enum StringFormat: String, Sendable {
   private static func isHostName(_ text: String) -> Bool {
     guard text.utf8.count <= 255 else { return false }
     let labels = text.split(byte: ".", omittingEmptySubsequences: false).map(String.init)
-    guard labels.allSatisfy({ $0.utf8.count <= 63 && hostname.matchesPattern($0) }), let last = labels.last
+    guard labels.allSatisfy({ $0.utf8.count <= 63 && hostname.matchesPattern($0) }),
+      let last = labels.last
     else { return false }
     return labels.count == 1 || (last.count >= 2 && last.allSatisfy(\.isLetter))
   }

@@ -81,7 +81,8 @@ struct CELParser {
       let tokenOffset = offset
       if consume("[") {
         let name = consume("?") ? "_[?_]" : "_[_]"
-        operand = try makeNode(.call(name, target: nil, [operand, try parseExpression()]), at: tokenOffset)
+        operand = try makeNode(
+          .call(name, target: nil, [operand, try parseExpression()]), at: tokenOffset)
         try expect("]")
       } else if consume(".") {
         if case .end = tokens[position].kind {

@@ -90,7 +90,11 @@ public indirect enum CELType: Equatable, Sendable, CustomStringConvertible {
     switch self {
     case .dyn, .parameter: true
     case .list(let item):
-      if case .list(let list) = value { list.items.first.map(item.matchesValue) ?? true } else { false }
+      if case .list(let list) = value {
+        list.items.first.map(item.matchesValue) ?? true
+      } else {
+        false
+      }
     case .map, .object: value.shallowType == .map(.dyn, .dyn)
     case .optional: value.shallowType == .optional(.dyn)
     default: value.shallowType == self

@@ -28,7 +28,9 @@ public struct SemanticVersion: OpaqueValue, Comparable {
       !identifiers.contains(where: { Self.isNumeric($0) && Self.parseNumber($0) == nil })
     else { return nil }
     self.numbers = numbers + Array(repeating: 0, count: 3 - numbers.count)
-    prerelease = identifiers.map { Self.parseNumber($0).map(PrereleaseIdentifier.number) ?? .name(String($0)) }
+    prerelease = identifiers.map {
+      Self.parseNumber($0).map(PrereleaseIdentifier.number) ?? .name(String($0))
+    }
   }
 
   public static func < (left: Self, right: Self) -> Bool {

@@ -5,7 +5,8 @@ extension ValueList {
   func equals(_ other: ValueList) -> Bool {
     guard items.count == other.items.count else { return false }
     if zip(items, other.items).allSatisfy({ $0.equals($1) }) { return true }
-    return kind != .atomic && Set(items.map(ValueIdentity.init)) == Set(other.items.map(ValueIdentity.init))
+    return kind != .atomic
+      && Set(items.map(ValueIdentity.init)) == Set(other.items.map(ValueIdentity.init))
   }
 
   /// Returns the result of `+`. In a set or a map list, an item of the right operand replaces the
@@ -23,7 +24,9 @@ extension ValueList {
   }
 
   private func identity(of item: Value) -> ValueIdentity {
-    guard case .map(let keys) = kind, case .map(let fields) = item else { return ValueIdentity(item) }
+    guard case .map(let keys) = kind, case .map(let fields) = item else {
+      return ValueIdentity(item)
+    }
     return ValueIdentity(Value(keys.map { fields[Value($0)] ?? .null }))
   }
 }
@@ -51,7 +54,8 @@ private indirect enum ValueIdentity: Hashable {
       self = list.kind == .atomic ? .list(items) : .set(Set(items))
     case .map(let map):
       self = .map(
-        Dictionary(map.entries.map { (ValueIdentity($0), ValueIdentity($1)) }) { first, _ in first })
+        Dictionary(map.entries.map { (ValueIdentity($0), ValueIdentity($1)) }) { first, _ in first }
+      )
     case .null, .bool, .int, .uint, .double, .duration, .type, .optional, .opaque:
       self = .text(Bytes(value.plainText), type: value.typeName)
     }

@@ -36,7 +36,7 @@ public final class AddOnCall {
     respond(status, fields, body: Bytes(json.text()))
   }
 
-  /// Starts a response with status 200. Write its body with `send` and `end`.
+  /// Starts a response with status 200. Write its body with `send` and `endResponse`.
   public func startStream(_ fields: HeaderFields) {
     owner.server?.sendHead(.ok, fields, on: stream)
     owner.scheduleReauthorization(stream)

@@ -79,7 +79,8 @@ public struct IngressRecord: Hashable, Sendable {
   /// Parses a stored record, and skips its invalid parts.
   public init(_ json: JSONValue) {
     createRevision = json["seniority"]?.int64 ?? .max
-    routes = (json.arrayMember("routes") + json.arrayMember("filteredRoutes")).compactMap(IngressRoute.init)
+    routes = (json.arrayMember("routes") + json.arrayMember("filteredRoutes")).compactMap(
+      IngressRoute.init)
     certificates = json.arrayMember("certificates").map(Certificate.init)
     redirectsToHTTPS = json["redirect"] == true
     ports = json["ports"]?.string.flatMap(ListenPorts.init) ?? ListenPorts()

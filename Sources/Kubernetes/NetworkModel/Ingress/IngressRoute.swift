@@ -68,7 +68,7 @@ public struct IngressRoute: Hashable, Sendable {
     /// The port's name in EndpointSlices. A Service's only port may have an empty name.
     public let port: String
     public let scheme: Scheme
-    /// The Ingress whose `IngressPolicy.Upstream` applies, or an empty string.
+    /// The Ingress whose `IngressPolicy.UpstreamSettings` applies, or an empty string.
     public var owner = ""
 
     public init(service: ServiceName, port: String, scheme: Scheme = .http) {
@@ -164,7 +164,9 @@ public struct IngressRoute: Hashable, Sendable {
     return .object(json)
   }
 
-  public static func isValidHost(_ text: String) -> Bool { isDNSName(text.removingPrefix("*.") ?? text) }
+  public static func isValidHost(_ text: String) -> Bool {
+    isDNSName(text.removingPrefix("*.") ?? text)
+  }
 
   private static let nameBytes = Set("abcdefghijklmnopqrstuvwxyz0123456789-.".utf8)
 

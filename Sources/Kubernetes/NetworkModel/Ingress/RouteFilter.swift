@@ -30,7 +30,8 @@ public struct RouteFilter: Hashable, Sendable {
 
   /// Responds with 403 to the clients outside of the ranges, or to those inside them.
   public static func restrictClients(_ ranges: [IPRange], areAllowed: Bool) -> Self {
-    Self("clients", ["ranges": stringArray(ranges.map(\.description)), "allowed": .bool(areAllowed)])
+    Self(
+      "clients", ["ranges": stringArray(ranges.map(\.description)), "allowed": .bool(areAllowed)])
   }
 
   /// Requires the password of one of `IngressPolicy.users`.
@@ -72,7 +73,9 @@ public struct RouteFilter: Hashable, Sendable {
 
   /// Sets these response headers for the listed origins, and responds to preflight requests.
   public static func cors(origins: [String], headers: [(name: String, value: String)]) -> Self {
-    Self("cors", ["origins": stringArray(origins), "headers": .array(headers.map { stringArray([$0, $1]) })])
+    Self(
+      "cors",
+      ["origins": stringArray(origins), "headers": .array(headers.map { stringArray([$0, $1]) })])
   }
 
   // MARK: - Forwarding
@@ -138,5 +141,7 @@ public struct RouteFilter: Hashable, Sendable {
     text.utf8.count <= 4096 && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
   }
 
-  private static func stringArray(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
+  private static func stringArray(_ texts: [String]) -> JSONValue {
+    .array(texts.map(JSONValue.string))
+  }
 }

@@ -46,7 +46,9 @@ public struct AddressPool: Equatable, Sendable {
 
   public var isEmpty: Bool { spans.isEmpty }
 
-  public func hasAddresses(_ family: IPFamily) -> Bool { spans.contains { $0.lowerBound.family == family } }
+  public func hasAddresses(_ family: IPFamily) -> Bool {
+    spans.contains { $0.lowerBound.family == family }
+  }
 
   public func contains(_ address: IPAddress) -> Bool { spans.contains { $0.contains(address) } }
 
@@ -56,7 +58,9 @@ public struct AddressPool: Equatable, Sendable {
 
   /// Returns a free address from the first range that has one. `seed` selects the starting
   /// position, so that Services created at the same time rarely pick the same address.
-  public func pickFreeAddress(_ family: IPFamily, seed: UInt32, isFree: (IPAddress) -> Bool) -> IPAddress? {
+  public func pickFreeAddress(_ family: IPFamily, seed: UInt32, isFree: (IPAddress) -> Bool)
+    -> IPAddress?
+  {
     for span in spans where span.lowerBound.family == family {
       let count = span.upperBound.bits - span.lowerBound.bits + 1
       for step in 0..<count {

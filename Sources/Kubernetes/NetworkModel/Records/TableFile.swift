@@ -53,12 +53,15 @@ public enum TableFile {
     if case .service(_, let service?) = record, service.isHeadless, spec["clusterIP"] != "None" {
       return "spec.clusterIP must be an IP address or None"
     }
-    let ports = spec.arrayMember("ports") + json.arrayMember("ports").filter { $0["port"]?.isNull == false }
+    let ports =
+      spec.arrayMember("ports") + json.arrayMember("ports").filter { $0["port"]?.isNull == false }
     if let port = ports.first(where: { NamedPort(CoreV1.ServicePort(value: $0)) == nil }) {
       return "\(port.text()) must have a port from 1 to 65535 and the protocol TCP, UDP or SCTP"
     }
     guard json["addressType"] != "FQDN" else { return nil }
-    return (spec.arrayMember("externalIPs") + json.arrayMember("endpoints").flatMap { $0.arrayMember("addresses") })
+    return
+      (spec.arrayMember("externalIPs")
+      + json.arrayMember("endpoints").flatMap { $0.arrayMember("addresses") })
       .first { $0.address == nil }
       .map { "\($0.text()) is not a valid IP address" }
   }

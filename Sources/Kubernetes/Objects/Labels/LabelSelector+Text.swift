@@ -62,7 +62,9 @@ private struct SelectorParser {
     while true {
       requirements.append(try parseRequirement())
       if next == .end { return requirements }
-      guard consume(",") else { throw unexpectedTokenError(next, expected: "',' or 'end of string'") }
+      guard consume(",") else {
+        throw unexpectedTokenError(next, expected: "',' or 'end of string'")
+      }
       guard next != .end else { throw unexpectedTokenError(next, expected: "identifier after ','") }
     }
   }
@@ -80,7 +82,8 @@ private struct SelectorParser {
     if isNegated { return LabelSelector.Requirement(key, .doesNotExist) }
     if next == .end || next == .symbol(",") { return LabelSelector.Requirement(key, .exists) }
     switch consume() {
-    case .symbol("="), .symbol("=="): return LabelSelector.Requirement(key, .equals(try parseValue()))
+    case .symbol("="), .symbol("=="):
+      return LabelSelector.Requirement(key, .equals(try parseValue()))
     case .symbol("!="): return LabelSelector.Requirement(key, .notEquals(try parseValue()))
     case .symbol(">"): return LabelSelector.Requirement(key, .greaterThan(try parseNumber()))
     case .symbol("<"): return LabelSelector.Requirement(key, .lessThan(try parseNumber()))

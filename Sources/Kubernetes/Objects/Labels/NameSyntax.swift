@@ -32,7 +32,9 @@ public enum NameSyntax {
      or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')
     """
 
-  public static func tooLongMessage(_ count: Int) -> String { "must be no more than \(count) characters" }
+  public static func tooLongMessage(_ count: Int) -> String {
+    "must be no more than \(count) characters"
+  }
 
   // MARK: - Names
 

@@ -6,7 +6,8 @@ public enum ContainerControl {
   /// A pod annotation whose value is a grace period in seconds. The node stops the containers, and
   /// starts them again when the annotation is removed.
   public static let stopAnnotation = "keelson.dev/stop"
-  /// A variable that lets `Exec` choose any user and send signals, unless `runAsNonRoot` is set.
+  /// A variable that lets `ExecOptions` choose any user and send signals, unless `runAsNonRoot` is
+  /// set.
   public static let anyUserVariable = "KEELSON_EXEC_ANY_USER"
   /// A variable that delays the container's program until a client attaches. The program then
   /// writes only as fast as the client reads.

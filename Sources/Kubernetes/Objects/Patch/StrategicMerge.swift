@@ -36,7 +36,9 @@ public enum StrategicMerge {
         let field = shape.memberSchema(list)
         let order = try ElementOrder(member.value, key: field.mergeKey)
         result[list] = .array(order.reordered(elements, as: elements))
-      } else if let list = PatchDirective.listName(member.name, after: PatchDirective.deleteFromList) {
+      } else if let list = PatchDirective.listName(
+        member.name, after: PatchDirective.deleteFromList)
+      {
         guard let deleted = member.value.array else { throw .deletionsMalformed(list) }
         guard case .array(let elements) = result[list] else { continue }
         let deletedSet = Set(deleted)
@@ -243,7 +245,9 @@ private struct ElementOrder {
   func reordered(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
     var oldPositions: [JSONValue: Int] = [:]
     for (position, element) in old.enumerated() {
-      guard let value = Self.mergeKeyValue(element, key), oldPositions[value] == nil else { continue }
+      guard let value = Self.mergeKeyValue(element, key), oldPositions[value] == nil else {
+        continue
+      }
       oldPositions[value] = position
     }
     let named = merged.enumerated().compactMap { index, element in

@@ -173,7 +173,9 @@ public enum ThreeWayMerge {
     }
 
     /// The first element of each key.
-    private static func indexedByKey(_ elements: [JSONValue], _ key: String) -> [JSONValue: JSONObject] {
+    private static func indexedByKey(_ elements: [JSONValue], _ key: String) -> [JSONValue:
+      JSONObject]
+    {
       var objects: [JSONValue: JSONObject] = [:]
       for element in elements {
         guard let value = element[key], let object = element.object, objects[value] == nil else {

@@ -24,17 +24,20 @@ extension JSONValue {
   fileprivate func adoptingEqualQuantities(_ other: JSONValue, _ type: FieldType) -> JSONValue {
     switch (type, self, other) {
     case (.object(let name), .object(let own), .object(let theirs)):
-      return Schema.kubernetes.type(name).map { .object(own.adoptingEqualQuantities(theirs, $0)) } ?? self
+      return Schema.kubernetes.type(name).map { .object(own.adoptingEqualQuantities(theirs, $0)) }
+        ?? self
     case (.object(let name), _, _) where Schema.kubernetes.type(name)?.form == .quantity:
       guard let own = Quantity(json: self) else { return self }
       return own == Quantity(json: other) ? other : self
     case (.list(let element), .array(let own), .array(let theirs)) where own.count == theirs.count:
-      return .array(zip(own, theirs).map { $0 == $1 ? $0 : $0.adoptingEqualQuantities($1, element) })
+      return .array(
+        zip(own, theirs).map { $0 == $1 ? $0 : $0.adoptingEqualQuantities($1, element) })
     case (.map(let element), .object(var own), .object(let theirs)):
       guard case .object = element else { return self }
       for member in own.members {
         own[member.name] =
-          theirs[member.name].map { member.value.adoptingEqualQuantities($0, element) } ?? member.value
+          theirs[member.name].map { member.value.adoptingEqualQuantities($0, element) }
+          ?? member.value
       }
       return .object(own)
     default: return self

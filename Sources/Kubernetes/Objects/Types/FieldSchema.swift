@@ -29,7 +29,8 @@ public final class FieldSchema: Sendable {
   public let allowed: [String]
 
   init(
-    name: String, type: FieldType, wire: WireLocation, wireType: String?, isRequired: Bool, isPointer: Bool,
+    name: String, type: FieldType, wire: WireLocation, wireType: String?, isRequired: Bool,
+    isPointer: Bool,
     omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy,
     mergeKey: String?,
     defaultValue: JSONValue?, allowed: [String]

@@ -57,7 +57,9 @@ struct GoTimeParser {
         parts[unit] = number
         rest = rest.dropFirst(digits)
       case .fraction(let digits):
-        guard let left = Self.skippingFraction(rest, digits: digits) else { return cannotParseMessage(".000000") }
+        guard let left = Self.skippingFraction(rest, digits: digits) else {
+          return cannotParseMessage(".000000")
+        }
         rest = left
       case .zone:
         guard let left = Self.skippingZone(rest) else { return cannotParseMessage("Z07:00") }
@@ -83,7 +85,8 @@ struct GoTimeParser {
 
   /// Returns the text after the fraction, or nil if the required digits are missing. If `digits` is
   /// 0, any number of digits is accepted.
-  private static func skippingFraction(_ rest: ArraySlice<UInt8>, digits: Int) -> ArraySlice<UInt8>? {
+  private static func skippingFraction(_ rest: ArraySlice<UInt8>, digits: Int) -> ArraySlice<UInt8>?
+  {
     guard rest.first == UInt8(ascii: ".") || rest.first == UInt8(ascii: ",") else {
       return digits == 0 ? rest : nil
     }

@@ -74,7 +74,8 @@ public final class TypeSchema: Sendable {
   private let fieldNames: [String]
 
   init(
-    name: String, number: UInt16, kinds: [String], form: JSONForm, isAtomic: Bool, isPublished: Bool,
+    name: String, number: UInt16, kinds: [String], form: JSONForm, isAtomic: Bool,
+    isPublished: Bool,
     hasProtobuf: Bool, fields: [FieldSchema], embedded: [EmbeddedMessage], unions: [Union]
   ) {
     (self.name, self.number, self.kinds, self.form) = (name, number, kinds, form)

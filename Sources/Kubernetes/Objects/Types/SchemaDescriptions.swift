@@ -5,7 +5,8 @@ public struct SchemaDescriptions: Sendable {
   private let schema: Schema
 
   /// The descriptions of the built-in types, parsed at the first use.
-  public static let kubernetes = SchemaDescriptions(EmbeddedSchemaFiles.descriptions, of: .kubernetes)
+  public static let kubernetes = SchemaDescriptions(
+    EmbeddedSchemaFiles.descriptions, of: .kubernetes)
 
   /// `schema/descriptions.txt` describes the format.
   init(_ text: ArraySlice<UInt8>, of schema: Schema) {

@@ -14,7 +14,7 @@ extension TypeSchema {
       withoutNulls(object, dropsEntries: dropsNullEntries, schema: schema), schema: schema)
   }
 
-  /// Does the same as `decoded`, but leaves nulls as they are.
+  /// Does the same as `roundTripped`, but leaves nulls as they are.
   public func canonicalized(_ object: JSONObject, schema: Schema = .kubernetes) -> JSONObject {
     guard object.mayBeNonCanonical(under: "") else { return object }
     return LeafRewriter(schema: schema, canonicalForm: Self.canonicalForm).applied(to: object, self)

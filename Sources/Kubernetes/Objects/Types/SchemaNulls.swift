@@ -1,7 +1,7 @@
 import JSON
 
 /// Handles nulls as Kubernetes' typed decoders do. Every path that accepts an object from a user
-/// applies this through `decoded`: the API server's bodies and patches, server-side apply, and
+/// applies this through `roundTripped`: the API server's bodies and patches, server-side apply, and
 /// `keelson apply`.
 extension TypeSchema {
   /// Returns the object without nulls. A null field is treated as unset, and a null in a map or a

@@ -62,11 +62,15 @@ enum SchemaReader {
       case "unpublished": isPublished = false
       case "noproto": hasProtobuf = false
       case "form":
-        guard let known = TypeSchema.JSONForm(rawValue: value) else { trapOnUnknownWord("form", word) }
+        guard let known = TypeSchema.JSONForm(rawValue: value) else {
+          trapOnUnknownWord("form", word)
+        }
         form = known
       case "embed":
         let parts = value.split(byte: ":")
-        guard parts.count == 2, let number = Int(parts[0]) else { trapOnUnknownWord("embedding", word) }
+        guard parts.count == 2, let number = Int(parts[0]) else {
+          trapOnUnknownWord("embedding", word)
+        }
         embedded.append(TypeSchema.EmbeddedMessage(number: number, type: String(parts[1])))
       case "union": unions.append(parseUnion(value))
       default: trapOnUnknownWord("option", word)
@@ -132,7 +136,8 @@ enum SchemaReader {
 
     func makeFieldSchema(_ words: [ArraySlice<UInt8>], list: String?) -> FieldSchema {
       FieldSchema(
-        name: string(words[1]), type: parseFieldType(words[2]), wire: parseWireLocation(string(words[3])),
+        name: string(words[1]), type: parseFieldType(words[2]),
+        wire: parseWireLocation(string(words[3])),
         wireType: wireType, isRequired: isRequired, isPointer: isPointer, omitsEmpty: omitsEmpty,
         omitsZero: omitsZero,
         list: list.map(listKind), isAtomic: isAtomic, patch: patch, mergeKey: mergeKey,

@@ -25,7 +25,8 @@ extension JSONObject {
       members.filter { other[$0.name] != $0.value }.map(\.name)
       + other.members.map(\.name).filter { self[$0] == nil }
     return names.isEmpty
-      || keepingMembers(names).inSerializedForm(of: kind) == other.keepingMembers(names).inSerializedForm(of: kind)
+      || keepingMembers(names).inSerializedForm(of: kind)
+        == other.keepingMembers(names).inSerializedForm(of: kind)
   }
 
   private func keepingMembers(_ names: some Sequence<String>) -> JSONObject {

@@ -56,7 +56,8 @@ struct FieldErrorCollector {
     _ detail: String = ""
   ) {
     guard errors.count < Self.errorsMax else { return }
-    errors.append(FieldError(path: path.textAppending(field), type: type, value: value(), detail: detail))
+    errors.append(
+      FieldError(path: path.textAppending(field), type: type, value: value(), detail: detail))
   }
 
   mutating func withPath(_ parts: FieldPath.Part..., body: (inout FieldErrorCollector) -> Void) {

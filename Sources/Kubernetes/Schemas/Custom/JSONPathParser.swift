@@ -56,7 +56,9 @@ struct JSONPathParser {
 
   private mutating func parseSelector() -> JSONPath.Step? {
     if consume("*") { return .children }
-    if rest.first == "'" || rest.first == "\"" { return parseQuotedString().map(JSONPath.Step.field) }
+    if rest.first == "'" || rest.first == "\"" {
+      return parseQuotedString().map(JSONPath.Step.field)
+    }
     let start = parseInteger()
     guard consume(":") else { return start.map(JSONPath.Step.index) }
     let end = parseInteger()
@@ -80,7 +82,9 @@ struct JSONPathParser {
     skipWhitespace()
     defer { skipWhitespace() }
     if consume("@") || rest.first == "." { return parsePath().map(JSONPath.Operand.path) }
-    if rest.first == "'" || rest.first == "\"" { return parseQuotedString().map { .literal(.string($0)) } }
+    if rest.first == "'" || rest.first == "\"" {
+      return parseQuotedString().map { .literal(.string($0)) }
+    }
     if consume("true") { return .literal(true) }
     if consume("false") { return .literal(false) }
     let digits = rest.prefix { $0.isNumber || "+-.".contains($0) }

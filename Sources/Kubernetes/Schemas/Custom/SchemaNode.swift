@@ -86,7 +86,8 @@ final class SchemaNode: Sendable {
       features.formUnion(child.features)
     }
     self.features = features
-    rules = hasRules ? LazilyComputed { ValidationRule.compileRules(of: source, isRoot: isRoot) } : nil
+    rules =
+      hasRules ? LazilyComputed { ValidationRule.compileRules(of: source, isRoot: isRoot) } : nil
   }
 
   /// Whether the value is a resource, which has `apiVersion`, `kind` and `metadata` regardless of

@@ -25,7 +25,7 @@ public final class StructuralSchema: Sendable {
   }
 
   /// Sets the defaults of missing fields in existing objects. If they exceed `defaultBytesMax`, the
-  /// object is returned unchanged and `check` rejects it.
+  /// object is returned unchanged and `validate` rejects it.
   public func defaulted(_ object: JSONObject) -> JSONObject { withDefaults(object) ?? object }
 
   /// The number of bytes that defaults may add to an object. Nested defaults grow exponentially.
@@ -40,9 +40,11 @@ public final class StructuralSchema: Sendable {
   /// Validates values, list types, embedded resources and rules. An update may leave an invalid
   /// value unchanged; a rule that such a value violates produces a warning. The root's metadata is
   /// checked only as far as the schema specifies it. `statusOnly` is for the status subresource.
-  public func validate(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false) -> (
-    errors: [FieldError], warnings: [String]
-  ) {
+  public func validate(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false)
+    -> (
+      errors: [FieldError], warnings: [String]
+    )
+  {
     guard withDefaults(object) != nil else {
       let detail = "the defaults of the schema add more than \(Self.defaultBytesMax) bytes"
       return ([FieldError(path: FieldPath.rootText, type: .tooLong, detail: detail)], [])
@@ -58,7 +60,9 @@ public final class StructuralSchema: Sendable {
       errors = values.errors(in: status, replacing: old?["status"], node, at: "status")
     }
     let duplicates = ListItemIdentity.duplicateErrors(in: value, root)
-    if !duplicates.isEmpty, old.map({ ListItemIdentity.duplicateErrors(in: $0, root).isEmpty }) ?? true {
+    if !duplicates.isEmpty,
+      old.map({ ListItemIdentity.duplicateErrors(in: $0, root).isEmpty }) ?? true
+    {
       errors += duplicates
     }
     guard root.features.contains(.rules) else { return (errors, []) }

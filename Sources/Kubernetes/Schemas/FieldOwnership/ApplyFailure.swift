@@ -51,7 +51,9 @@ extension FieldManager {
   /// The manager as it appears in messages: `"kubectl" with subresource "scale" using apps/v1`.
   fileprivate var text: String {
     var text = GoStringFormatting.quoted(name)
-    if !subresource.isEmpty { text += " with subresource \(GoStringFormatting.quoted(subresource))" }
+    if !subresource.isEmpty {
+      text += " with subresource \(GoStringFormatting.quoted(subresource))"
+    }
     return operation == .update ? "\(text) using \(apiVersion)" : text
   }
 }

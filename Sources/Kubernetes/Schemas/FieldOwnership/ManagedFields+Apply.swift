@@ -84,7 +84,8 @@ extension ManagedFields {
       if let managed = meta?["managedFields"], !managed.isNull {
         throw .badRequest("metadata.managedFields must be nil")
       }
-      if let problem = ApplyConfigurationValidator.validationError(in: configuration, shape, walker) {
+      if let problem = ApplyConfigurationValidator.validationError(in: configuration, shape, walker)
+      {
         let name = "\(meta?["namespace"]?.string ?? "")/\(meta?["name"]?.string ?? "")"
         let text = "failed to create typed patch object (\(name); \(type)): \(problem)"
         // Kubernetes responds with 500, which makes clients retry a request that can never succeed.
@@ -150,7 +151,9 @@ extension ManagedFields {
       var object = object
       // Kubernetes decodes the result into its Go type; for a custom kind, only the metadata.
       if kind.isCustom {
-        object.editMember("metadata") { $0 = EmptyFieldRemover.removingEmptyFields(from: $0, type: "meta.v1.ObjectMeta") }
+        object.editMember("metadata") {
+          $0 = EmptyFieldRemover.removingEmptyFields(from: $0, type: "meta.v1.ObjectMeta")
+        }
       } else if let type = Schema.kubernetes.type(of: kind) {
         object = type.roundTripped(object)
       }
@@ -158,7 +161,9 @@ extension ManagedFields {
         live?["metadata"]?["annotations"]?[LastAppliedAnnotation.annotation] != nil
       {
         object.editMember("metadata") { meta in
-          meta.editMember("annotations") { $0[LastAppliedAnnotation.annotation] = .string(lastAppliedText) }
+          meta.editMember("annotations") {
+            $0[LastAppliedAnnotation.annotation] = .string(lastAppliedText)
+          }
         }
       }
       var managed = managed
@@ -185,7 +190,9 @@ extension ManagedFields {
     /// Removes the conflicts on fields that still have their value from the last-applied
     /// annotation, so that `kubectl apply --server-side` takes over from `kubectl apply`
     /// (fieldmanager lastAppliedManager).
-    func withoutLastAppliedConflicts(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
+    func withoutLastAppliedConflicts(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure
+      .Conflict]
+    {
       guard manager.name == "kubectl", let live, let lastApplied = lastApplied(in: live) else {
         return conflicts
       }

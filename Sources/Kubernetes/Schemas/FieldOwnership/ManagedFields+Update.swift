@@ -36,7 +36,8 @@ extension ManagedFields {
     new.editMember("metadata") { $0["managedFields"] = nil }
     if old != nil && managed.isEmpty { return }
     let isChanged = managed.updateOwnership(
-      by: manager, from: old ?? MergeShapes.forKind(kind).zeroObject(of: kind), to: new, of: kind, at: now)
+      by: manager, from: old ?? MergeShapes.forKind(kind).zeroObject(of: kind), to: new, of: kind,
+      at: now)
     // Unchanged managed fields keep their original JSON.
     let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
     new.editMember("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }

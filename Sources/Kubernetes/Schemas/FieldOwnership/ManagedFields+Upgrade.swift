@@ -5,7 +5,9 @@ extension ManagedFields {
   /// Transfers the fields that client-side apply wrote to the server-side applier. Otherwise,
   /// fields removed from the manifest would stay forever (kubectl's csaupgrade). Returns the object
   /// unchanged if client-side apply was never used.
-  public static func upgradedToServerSideApply(_ live: JSONObject, to manager: FieldManager) -> JSONObject {
+  public static func upgradedToServerSideApply(_ live: JSONObject, to manager: FieldManager)
+    -> JSONObject
+  {
     guard var managed = try? ManagedFields(live["metadata"]?["managedFields"]) else { return live }
     // Client-side `kubectl apply` writes the last-applied annotation together with the manifest's
     // fields, so the manager that owns the annotation also owns those fields.

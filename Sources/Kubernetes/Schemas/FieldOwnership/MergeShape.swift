@@ -65,7 +65,8 @@ struct MergeShapes: Sendable {
 
     func shape(of name: String) -> MergeShape? {
       let index =
-        indices.isEmpty ? names.firstIndex { $0.hasSameBytes(of: name) } : indices[ExactString(name)]
+        indices.isEmpty
+        ? names.firstIndex { $0.hasSameBytes(of: name) } : indices[ExactString(name)]
       return index.map { shapes[$0] }
     }
   }
@@ -130,7 +131,8 @@ struct MergeShapes: Sendable {
       switch field.list {
       case .atomic: return .leaf(.atomicList(of: shape))
       case .set: return .set
-      case .map(let keys): return .list(keys: keys.map { listMapKey($0, element, schema) }, of: shape)
+      case .map(let keys):
+        return .list(keys: keys.map { listMapKey($0, element, schema) }, of: shape)
       case nil:
         // For types that predate list types, use the strategic merge patch behavior.
         guard field.patch.merges else { return .leaf(.atomicList(of: shape)) }
@@ -180,7 +182,8 @@ struct MergeShapes: Sendable {
   }
 
   /// Returns the JSON member for a field's zero value, or nil if JSON omits it.
-  private static func zeroValueMember(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member? {
+  private static func zeroValueMember(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member?
+  {
     if case .object(let name) = field.type, let type = schema.type(name), !field.isPointer {
       switch type.form {
       case .fields:

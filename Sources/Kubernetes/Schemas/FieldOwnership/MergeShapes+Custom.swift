@@ -55,7 +55,8 @@ extension MergeShapes {
       fields.append((member.name, shape(ofCustom: member.value)))
     }
     let preservesUnknownFields = schema["x-kubernetes-preserve-unknown-fields"] == true
-    let index = addCustomType(StructFields(fields, zero: [], preservesUnknownFields: preservesUnknownFields))
+    let index = addCustomType(
+      StructFields(fields, zero: [], preservesUnknownFields: preservesUnknownFields))
     return isAtomic ? .leaf(.atomicObject(index)) : .fields(index)
   }
 }

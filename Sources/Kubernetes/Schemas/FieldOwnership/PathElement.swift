@@ -161,7 +161,8 @@ extension PathElement {
     }
   }
 
-  private static func parseValue(_ text: String, of name: String) throws(FieldSetError) -> JSONValue {
+  private static func parseValue(_ text: String, of name: String) throws(FieldSetError) -> JSONValue
+  {
     do throws(JSONError) {
       return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
     } catch {

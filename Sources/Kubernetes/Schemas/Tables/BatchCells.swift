@@ -10,13 +10,18 @@ extension TableDefinition {
     .init("Completions", "Succeeded pods out of the required completions."),
     .init("Duration", "How long the Job has run."), .age, .containers, .images, .selector,
   ]) { row in
-    [row.name, .string(jobStatus(of: row)), .string(jobCompletions(of: row)), .string(jobDuration(of: row))]
+    [
+      row.name, .string(jobStatus(of: row)), .string(jobCompletions(of: row)),
+      .string(jobDuration(of: row)),
+    ]
       + [row.age] + containerCells(row.spec?["template"]?["spec"])
       + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
   }
 
   private static func jobStatus(of row: TableRow) -> String {
-    func isConditionTrue(_ type: String) -> Bool { row.condition(type)?["status"]?.string == "True" }
+    func isConditionTrue(_ type: String) -> Bool {
+      row.condition(type)?["status"]?.string == "True"
+    }
     if isConditionTrue("Complete") { return "Complete" }
     if isConditionTrue("Failed") { return "Failed" }
     if row.object.meta.isBeingDeleted { return "Terminating" }
@@ -35,7 +40,8 @@ extension TableDefinition {
 
   private static func jobDuration(of row: TableRow) -> String {
     guard let start = TableRow.parseTime(row.status?["startTime"]) else { return "" }
-    return AgeFormatter.text(since: start, now: TableRow.parseTime(row.status?["completionTime"]) ?? row.now)
+    return AgeFormatter.text(
+      since: start, now: TableRow.parseTime(row.status?["completionTime"]) ?? row.now)
   }
 
   private static let cronJob = TableDefinition([

@@ -68,7 +68,8 @@ extension TableDefinition {
     return [
       row.name, row.age, CellPlaceholder.textOrNone(row.spec?["signerName"]?.string),
       .string(row.spec?["username"]?.string ?? ""),
-      .string(seconds.map { AgeFormatter.text(seconds: $0) } ?? CellPlaceholder.none), .string(state),
+      .string(seconds.map { AgeFormatter.text(seconds: $0) } ?? CellPlaceholder.none),
+      .string(state),
     ]
   }
 
@@ -133,7 +134,8 @@ extension TableDefinition {
     .init("MissingPL", "Whether the priority level is missing."),
   ]) { row in
     [
-      row.name, CellPlaceholder.textOrNone(row.spec?["priorityLevelConfiguration"]?["name"]?.string),
+      row.name,
+      CellPlaceholder.textOrNone(row.spec?["priorityLevelConfiguration"]?["name"]?.string),
       row.specCount("matchingPrecedence"),
       CellPlaceholder.textOrNone(row.spec?["distinguisherMethod"]?["type"]?.string), row.age,
       .string(row.condition("Dangling")?["status"]?.string ?? "?"),

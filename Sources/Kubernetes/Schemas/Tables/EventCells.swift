@@ -33,7 +33,8 @@ enum EventCells {
       .string(AgeFormatter.text(since: last, now: row.now)), .string(json["type"]?.string ?? ""),
       .string(json["reason"]?.string ?? ""),
       .string("\(kind)/\(regarding?["name"]?.string ?? "")"), .string(fieldPath),
-      .string(eventSource(json)), .string(message), .string(AgeFormatter.text(since: first, now: row.now)),
+      .string(eventSource(json)), .string(message),
+      .string(AgeFormatter.text(since: first, now: row.now)),
       .number(max(count, 1)), row.name,
     ]
   }

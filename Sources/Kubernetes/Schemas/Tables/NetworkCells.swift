@@ -74,7 +74,10 @@ extension TableDefinition {
         texts += addresses.map { $0.utf8.contains(0x3A) ? "[\($0)]:\(number)" : "\($0):\(number)" }
       }
     }
-    return [row.name, CellPlaceholder.textOrNone(CellListFormatter.truncatedList(texts, of: count)), row.age]
+    return [
+      row.name, CellPlaceholder.textOrNone(CellListFormatter.truncatedList(texts, of: count)),
+      row.age,
+    ]
   }
 
   private static let endpointSlice = TableDefinition([
@@ -92,7 +95,8 @@ extension TableDefinition {
       .string(text.isEmpty ? CellPlaceholder.unset : text)
     }
     return [
-      row.name, .string(row.json["addressType"]?.string ?? ""), orUnset(CellListFormatter.truncatedList(ports)),
+      row.name, .string(row.json["addressType"]?.string ?? ""),
+      orUnset(CellListFormatter.truncatedList(ports)),
       orUnset(CellListFormatter.truncatedList(addresses)), row.age,
     ]
   }
@@ -110,7 +114,8 @@ extension TableDefinition {
     return [
       row.name, .string(row.spec?["ingressClassName"]?.string ?? CellPlaceholder.none),
       .string(hosts.isEmpty ? "*" : CellListFormatter.truncatedList(hosts)),
-      .string(loadBalancerAddresses(row.status).joined(separator: ",")), .string(hasTLS ? "80, 443" : "80"),
+      .string(loadBalancerAddresses(row.status).joined(separator: ",")),
+      .string(hasTLS ? "80, 443" : "80"),
       row.age,
     ]
   }
@@ -148,6 +153,9 @@ extension TableDefinition {
   private static let serviceCIDR = TableDefinition([
     .name, .init("CIDRs", "Ranges that cluster IPs are allocated from."), .age,
   ]) { row in
-    [row.name, .string(CellListFormatter.strings(row.spec?["cidrs"]).joined(separator: ",")), row.age]
+    [
+      row.name, .string(CellListFormatter.strings(row.spec?["cidrs"]).joined(separator: ",")),
+      row.age,
+    ]
   }
 }

@@ -115,9 +115,11 @@ extension TableDefinition {
     let audiences = (requests ?? []).map { $0["audience"]?.string ?? "" }
     let modes = CellListFormatter.strings(row.spec?["volumeLifecycleModes"])
     return [
-      row.name, boolCell("attachRequired", true), boolCell("podInfoOnMount"), boolCell("storageCapacity"),
+      row.name, boolCell("attachRequired", true), boolCell("podInfoOnMount"),
+      boolCell("storageCapacity"),
       .string(requests == nil ? CellPlaceholder.unset : audiences.joined(separator: ",")),
-      boolCell("requiresRepublish"), CellPlaceholder.textOrNone(modes.joined(separator: ",")), row.age,
+      boolCell("requiresRepublish"), CellPlaceholder.textOrNone(modes.joined(separator: ",")),
+      row.age,
     ]
   }
 

@@ -26,7 +26,8 @@ extension TableDefinition {
     ] + template
   ) { row in
     [
-      row.name, readyReplicasCell(row), row.statusCount("updatedReplicas"), row.statusCount("availableReplicas"),
+      row.name, readyReplicasCell(row), row.statusCount("updatedReplicas"),
+      row.statusCount("availableReplicas"),
       row.age,
     ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
   }
@@ -36,7 +37,9 @@ extension TableDefinition {
     return .string("\(ready)/\(row.spec?["replicas"]?.int64 ?? 0)")
   }
 
-  private static let replicaSet = TableDefinition([.name, desired, current, ready, .age] + template) {
+  private static let replicaSet = TableDefinition(
+    [.name, desired, current, ready, .age] + template
+  ) {
     replicaCells($0) + [.string(LabelSelectorFormatter.format($0.spec?["selector"]))]
   }
 
@@ -46,11 +49,13 @@ extension TableDefinition {
 
   private static func replicaCells(_ row: TableRow) -> [JSONValue] {
     [
-      row.name, row.specCount("replicas"), row.statusCount("replicas"), row.statusCount("readyReplicas"), row.age,
+      row.name, row.specCount("replicas"), row.statusCount("replicas"),
+      row.statusCount("readyReplicas"), row.age,
     ] + templateCells(row)
   }
 
-  private static let statefulSet = TableDefinition([.name, readyOfAll, .age, .containers, .images]) {
+  private static let statefulSet = TableDefinition([.name, readyOfAll, .age, .containers, .images])
+  {
     [$0.name, readyReplicasCell($0), $0.age] + templateCells($0)
   }
 
@@ -63,10 +68,12 @@ extension TableDefinition {
     ] + template
   ) { row in
     [
-      row.name, row.statusCount("desiredNumberScheduled"), row.statusCount("currentNumberScheduled"),
+      row.name, row.statusCount("desiredNumberScheduled"),
+      row.statusCount("currentNumberScheduled"),
       row.statusCount("numberReady"), row.statusCount("updatedNumberScheduled"),
       row.statusCount("numberAvailable"),
-      .string(CellListFormatter.formatLabels(row.spec?["template"]?["spec"]?["nodeSelector"])), row.age,
+      .string(CellListFormatter.formatLabels(row.spec?["template"]?["spec"]?["nodeSelector"])),
+      row.age,
     ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
   }
 
@@ -79,7 +86,8 @@ extension TableDefinition {
       return "\(owner.kind.lowercased())\(group)/\(owner.name)"
     }
     return [
-      row.name, CellPlaceholder.textOrNone(owner), .number(row.json["revision"]?.int64 ?? 0), row.age,
+      row.name, CellPlaceholder.textOrNone(owner), .number(row.json["revision"]?.int64 ?? 0),
+      row.age,
     ]
   }
 
@@ -182,7 +190,8 @@ enum MetricCells {
     switch type {
     case "Resource", "ContainerResource":
       if let average = quantityText(target?["averageValue"]) {
-        return "\(name): \(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average)"
+        return
+          "\(name): \(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average)"
       }
       let percent = { (value: JSONValue?) in value?.int64.map { "\($0)%" } }
       return "\(name): \(percent(current?["averageUtilization"]) ?? CellPlaceholder.unknown)/"
@@ -192,7 +201,8 @@ enum MetricCells {
         + (quantityText(target?["averageValue"]) ?? "")
     default:
       if let average = quantityText(target?["averageValue"]) {
-        return "\(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average) (avg)"
+        return
+          "\(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average) (avg)"
       }
       return
         "\(quantityText(current?["value"]) ?? CellPlaceholder.unknown)/\(quantityText(target?["value"]) ?? "")"

@@ -39,11 +39,13 @@ enum WordCompletion {
     switch table.find(first)?.syntax {
     case .verbs(let verbs): self.init(after: words.dropFirst(), typed: typed, in: verbs)
     case .arguments(let flags, let operands):
-      self = Self.completeArgument(PartialArguments(words.dropFirst(), flags()), typed: typed, operands)
+      self = Self.completeArgument(
+        PartialArguments(words.dropFirst(), flags()), typed: typed, operands)
     case nil where words == ["help"]:
       let pages = manualPages.filter { table.program == "keelson" && table.find($0.topic) == nil }
       self = .candidates(
-        Self.subcommandCandidates(of: table) + pages.map { Candidate(word: $0.topic, explanation: $0.title) })
+        Self.subcommandCandidates(of: table)
+          + pages.map { Candidate(word: $0.topic, explanation: $0.title) })
     case nil: self = .candidates([])
     }
   }
@@ -100,8 +102,12 @@ enum WordCompletion {
   }
 
   /// Objects are named as `KIND NAME...` or as `KIND/NAME...`.
-  private static func completeObject(_ typed: String, _ arguments: PartialArguments) -> WordCompletion {
-    func completeNames(of kind: some StringProtocol, wordPrefix: String, typed: String) -> WordCompletion {
+  private static func completeObject(_ typed: String, _ arguments: PartialArguments)
+    -> WordCompletion
+  {
+    func completeNames(of kind: some StringProtocol, wordPrefix: String, typed: String)
+      -> WordCompletion
+    {
       guard let kind = ResourceTable.kubernetes.resource(named: String(kind))?.kind else {
         return .candidates([])
       }
@@ -118,7 +124,9 @@ enum WordCompletion {
     guard let first = arguments.operands.first else {
       return oneOf(Kind.all.map(\.plural).sorted())
     }
-    guard first.contains(byte: "/") else { return completeNames(of: first, wordPrefix: "", typed: typed) }
+    guard first.contains(byte: "/") else {
+      return completeNames(of: first, wordPrefix: "", typed: typed)
+    }
     return oneOf(Kind.all.map { $0.plural + "/" }.sorted())
   }
 }

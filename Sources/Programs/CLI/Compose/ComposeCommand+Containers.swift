@@ -33,7 +33,9 @@ extension Command {
     try await $0.runOneOff()
   }
 
-  private static let composeStop = composeSubcommand("stop", "Stop services, and keep their volumes.") {
+  private static let composeStop = composeSubcommand(
+    "stop", "Stop services, and keep their volumes."
+  ) {
     $0.declareGracePeriod()
   } run: {
     try await $0.stopServices()
@@ -46,7 +48,9 @@ extension Command {
     try await $0.startServices()
   }
 
-  private static let composeRestart = composeSubcommand("restart", "Restart the services' containers.") {
+  private static let composeRestart = composeSubcommand(
+    "restart", "Restart the services' containers."
+  ) {
     flags in
     flags.declareGracePeriod()
     flags.declare("no-deps", .boolean, help: "do not restart dependent services")

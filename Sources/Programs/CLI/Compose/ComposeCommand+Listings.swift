@@ -9,7 +9,8 @@ extension Command {
     composeVersion,
   ]
 
-  private static let composeList = composeSubcommand("ps", "List the project's containers.") { flags in
+  private static let composeList = composeSubcommand("ps", "List the project's containers.") {
+    flags in
     flags.declare(
       "all", letter: "a", .boolean, help: "ignored; exited containers are always listed")
     flags.declareListingFlags(of: "pod names")
@@ -35,8 +36,9 @@ extension Command {
     try await $0.printLogs()
   }
 
-  private static let composeProjects = composeSubcommand("ls", "List the running projects.", operands: "")
-  { flags in
+  private static let composeProjects = composeSubcommand(
+    "ls", "List the running projects.", operands: ""
+  ) { flags in
     flags.declare("all", letter: "a", .boolean, help: "also list stopped projects")
     flags.declare("filter", .repeated, help: "part of the project name, written as name=TEXT")
     flags.declareListingFlags(of: "project names")
@@ -64,7 +66,9 @@ extension Command {
     try await $0.listImages()
   }
 
-  private static let composeVersion = composeSubcommand("version", "Print the version.", operands: "") {
+  private static let composeVersion = composeSubcommand(
+    "version", "Print the version.", operands: ""
+  ) {
     flags in
     flags.declare("short", .boolean, help: "print only the version number")
     flags.declare(

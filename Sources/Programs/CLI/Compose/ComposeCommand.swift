@@ -58,7 +58,8 @@ extension Command {
     try await $0.down()
   }
 
-  private static let composePull = composeSubcommand("pull", "Pull the services' images.") { flags in
+  private static let composePull = composeSubcommand("pull", "Pull the services' images.") {
+    flags in
     flags.declare("quiet", letter: "q", .boolean, help: "do not print progress")
     flags.declare("include-deps", .boolean, help: "also pull the images of dependencies")
     flags.declare("ignore-pull-failures", .boolean, help: "continue if an image cannot be pulled")
@@ -69,7 +70,8 @@ extension Command {
     try await $0.pullImages()
   }
 
-  private static let composeBuild = composeSubcommand("build", "Build the services' images.") { flags in
+  private static let composeBuild = composeSubcommand("build", "Build the services' images.") {
+    flags in
     flags.declareBuildOptions()
     flags.declare("quiet", letter: "q", .boolean, help: "do not print progress")
     flags.declare("with-dependencies", .boolean, help: "also build the images of dependencies")
@@ -117,7 +119,8 @@ extension Command {
       return flags
     } run: { flags, arguments in
       runCommand(
-        flags, operands.contains("COMMAND") ? insertingFlagTerminator(flags, in: arguments) : arguments
+        flags,
+        operands.contains("COMMAND") ? insertingFlagTerminator(flags, in: arguments) : arguments
       ) { values in
         runOnEventLoop { loop in
           try await run(ComposeInvocation(values: values, loop: loop))
@@ -128,7 +131,8 @@ extension Command {
   }
 
   /// Inserts `--` before the service, because the flags after it belong to the command.
-  private static func insertingFlagTerminator(_ flags: FlagSet, in arguments: [String]) -> [String] {
+  private static func insertingFlagTerminator(_ flags: FlagSet, in arguments: [String]) -> [String]
+  {
     guard
       let end = arguments.indices.first(where: {
         (try? flags.parse(Array(arguments[...$0])))?.operands.count == 1

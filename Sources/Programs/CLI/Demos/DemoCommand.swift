@@ -83,11 +83,14 @@ private struct DemoRunner: Sendable {
   }
 
   private func buildImage(in directory: ClusterDirectory) throws {
-    guard let busybox = Process.findExecutable("busybox", path: Machine.environmentValue("PATH") ?? "") else {
+    guard
+      let busybox = Process.findExecutable("busybox", path: Machine.environmentValue("PATH") ?? "")
+    else {
       throw CommandError(
         "cannot build the demo image: busybox was not found in PATH",
         advice: "install it with: apt-get install busybox-static")
     }
-    try ImageDirectory(directory.images).buildImage(ImageReference(DemoNodes.image), fromHost: [busybox])
+    try ImageDirectory(directory.images).buildImage(
+      ImageReference(DemoNodes.image), fromHost: [busybox])
   }
 }

@@ -42,8 +42,9 @@ extension DemoSession {
   )
     async throws -> JSONValue
   {
-    try await watch(watchPath(kind, name), for: expectation, until: { $0.contains(where: condition) })[
-      0]
+    try await watch(
+      watchPath(kind, name), for: expectation, until: { $0.contains(where: condition) })[
+        0]
   }
 
   func awaitDeletion(_ kind: Kind, _ name: String) async throws {
@@ -67,7 +68,8 @@ extension DemoSession {
   /// Waits for a pod to terminate, and prints its output. Throws if that is not the expected line.
   func expectOutput(_ expected: String, of name: String) async throws {
     let text = try await awaitOutput(of: name).joined(separator: " ")
-    try checkObservation("\(name) wrote \"\(text)\"", expecting: "\"\(expected)\"", text == expected)
+    try checkObservation(
+      "\(name) wrote \"\(text)\"", expecting: "\"\(expected)\"", text == expected)
   }
 
   private func watchPath(_ kind: Kind, _ name: String) -> String {

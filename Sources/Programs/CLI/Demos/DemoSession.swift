@@ -72,7 +72,8 @@ public struct DemoSession: Sendable {
   }
 
   /// Prints an observation, or throws if it is not the expected one.
-  func checkObservation(_ observation: String, expecting expectation: String, _ isMet: Bool) throws {
+  func checkObservation(_ observation: String, expecting expectation: String, _ isMet: Bool) throws
+  {
     guard isMet else { throw DemoFailure("expected \(expectation), but \(observation)") }
     printObservation(observation)
   }

@@ -27,7 +27,9 @@ enum Help {
     flags.declare(
       "search", letter: "s", .text, help: "search the manual and the commands for these words")
     return runCommand(flags, arguments) { values in
-      if values.isGiven("search") { return printSearchResults([values.text("search")] + values.operands) }
+      if values.isGiven("search") {
+        return printSearchResults([values.text("search")] + values.operands)
+      }
       if values.boolean("all") || values.operands == ["manual"] {
         printOutput(HelpIndex.complete, terminator: "")
       } else if values.operands.isEmpty {
@@ -67,7 +69,9 @@ enum Help {
   private static func reportUnknownTopic(_ words: [String], topic: String) -> Int32 {
     let names =
       Keelson.listedCommands.rows.map(\.name) + manualPages.flatMap { [$0.topic] + $0.aliases }
-    let guess = SpellingSuggester.nearest(to: topic, among: names).map { "; did you mean \"\($0)\"?" }
+    let guess = SpellingSuggester.nearest(to: topic, among: names).map {
+      "; did you mean \"\($0)\"?"
+    }
     let phrase = words.joined(separator: " ")
     printError("no command or manual page is named \"\(phrase)\"\(guess ?? "")")
     printError(
@@ -86,7 +90,9 @@ enum Help {
     }
     let sections = [
       search.formatResults("Manual pages", pages) { "keelson help \($0)" },
-      search.formatResults("Commands", searchDocuments(of: Keelson.listedCommands)) { "keelson \($0)" },
+      search.formatResults("Commands", searchDocuments(of: Keelson.listedCommands)) {
+        "keelson \($0)"
+      },
     ].compactMap { $0 }
     guard !sections.isEmpty else {
       let guess = search.correctedQuery(in: pages).map { "; did you mean \"\($0)\"?" } ?? ""

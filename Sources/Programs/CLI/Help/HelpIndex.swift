@@ -32,7 +32,8 @@ enum HelpIndex {
         manualPages.filter { $0.chapter == first.chapter }.map { [$0.topic, $0.title] })
     }
     return heading + formatSection("Commands", Keelson.listedCommands.rows.map(\.listEntry))
-      + formatSection("Internal commands", CommandGroup.internalCommands.map(\.listEntry)) + manual.joined()
+      + formatSection("Internal commands", CommandGroup.internalCommands.map(\.listEntry))
+      + manual.joined()
   }
 
   private static let heading = "\(Help.productSummary)\n\nUsage: keelson <command> [flags]\n"

@@ -27,7 +27,8 @@ extension Command {
         var query = try HistoryQuery(values, passing: filters, loop: loop)
         if values.boolean("purge") {
           guard query.isOfOneObject, !filters.contains(where: values.isGiven) else {
-            throw InvalidFlagError("--purge erases the whole history of one object; specify only KIND/NAME")
+            throw InvalidFlagError(
+              "--purge erases the whole history of one object; specify only KIND/NAME")
           }
           return try await purgeHistory(query, values)
         }
@@ -80,16 +81,20 @@ extension Command {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         let query = try HistoryQuery(values, passing: [], loop: loop)
-        try values.show(.blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
+        try values.show(
+          .blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
         return 0
       }
     }
   }
 
-  private static func purgeHistory(_ query: HistoryQuery, _ values: FlagValues) async throws -> Int32 {
+  private static func purgeHistory(_ query: HistoryQuery, _ values: FlagValues) async throws
+    -> Int32
+  {
     let name = values.operands.joined(separator: "/")
     if !values.boolean("yes") {
-      try requireConfirmation("the purge", which: "permanently erases the earlier versions of \(name)")
+      try requireConfirmation(
+        "the purge", which: "permanently erases the earlier versions of \(name)")
     }
     _ = try await query.send(.purge)
     printOutput("Purged the history of \(name).")

@@ -60,9 +60,12 @@ extension HistoryQuery {
     client = try values.historyClient(loop: loop)
     for flag in flags + ["namespace"] where values.isGiven(flag) {
       // Reject an empty value, so that an unset shell variable does not widen the scope of an undo.
-      guard let text = values.givenText(flag) else { throw InvalidFlagError("--\(flag) must not be empty") }
+      guard let text = values.givenText(flag) else {
+        throw InvalidFlagError("--\(flag) must not be empty")
+      }
       parameters[flag] =
-        ["since", "until", "from", "to"].contains(flag) ? try Self.normalizedTimeArgument(text) : text
+        ["since", "until", "from", "to"].contains(flag)
+        ? try Self.normalizedTimeArgument(text) : text
     }
     parameters["resource"] = words.first.map(String.init)
     parameters["name"] = words.dropFirst().first.map(String.init)

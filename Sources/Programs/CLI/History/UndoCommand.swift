@@ -46,7 +46,8 @@ extension Command {
     let plan = try await client.prepareFirstPlan()
     let count = Set((plan.steps + plan.deferred).map(\.path)).count
     if count == 0, plan.problems.isEmpty { log("Nothing to undo.") }
-    printOutput(isJSON ? plan.preview.text(.indented) : CommandReport.formatUndoPreview(plan.preview))
+    printOutput(
+      isJSON ? plan.preview.text(.indented) : CommandReport.formatUndoPreview(plan.preview))
     let rejections = try await client.validatePlan(plan)
     for rejection in rejections {
       printError(CommandReport.singleLine("Refused in a dry run: \(rejection)"))
@@ -55,7 +56,8 @@ extension Command {
       return plan.problems.isEmpty && rejections.isEmpty && !plan.predictsFailure ? 0 : 1
     }
     if count > 0, !values.boolean("yes") {
-      try requireConfirmation("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
+      try requireConfirmation(
+        "the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
     }
     let failures = try await client.perform(plan)
     for failure in failures { printError(CommandReport.singleLine("Not undone: \(failure)")) }

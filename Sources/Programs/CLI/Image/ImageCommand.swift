@@ -45,7 +45,8 @@ extension Command {
     ImageSubcommand.run(flags, arguments, operandsMin: 2) { values, images, _ in
       guard values.boolean("from-host") else { throw ImageSubcommand.UsageError() }
       let name = try ImageReference(values.operands[0])
-      printImageAction("Built", try images.buildImage(name, fromHost: Array(values.operands.dropFirst())))
+      printImageAction(
+        "Built", try images.buildImage(name, fromHost: Array(values.operands.dropFirst())))
     }
   }
 
@@ -69,7 +70,9 @@ extension Command {
           throw ImageError.host(action: "read \(file)", reason: Errno.notFound.description)
         }
         let bars = ProgressBars()
-        for image in try images.importArchive(file == "-" ? nil : file, as: name, observer: bars.show) {
+        for image in try images.importArchive(
+          file == "-" ? nil : file, as: name, observer: bars.show)
+        {
           printImageAction("Loaded", image)
         }
       }
@@ -89,7 +92,8 @@ extension Command {
       if path == nil, StandardStream.output.isTerminal {
         throw ImageError.host(action: "write an archive to a terminal", reason: "use -o FILE")
       }
-      try images.exportArchive(values.operands.map(ImageReference.init), to: ArchiveOutput(path).write)
+      try images.exportArchive(
+        values.operands.map(ImageReference.init), to: ArchiveOutput(path).write)
     }
   }
 

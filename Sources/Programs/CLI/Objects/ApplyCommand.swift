@@ -36,7 +36,9 @@ extension Command {
       }
       guard values.boolean("wait") else { return 0 }
       return try await ReadinessWaiter(client: client, loop: loop)
-        .run(for: ManifestApplyPlanner.sortedInApplyOrder(manifests), timeout: values.duration("timeout"))
+        .run(
+          for: ManifestApplyPlanner.sortedInApplyOrder(manifests),
+          timeout: values.duration("timeout"))
     }
   }
 }

@@ -11,7 +11,8 @@ extension Command {
     "delete", summary: "Delete objects specified by manifest file, or by kind and name.",
     operands: .objects
   ) {
-    var flags = ObjectCommand.makeFlags("delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
+    var flags = ObjectCommand.makeFlags(
+      "delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
     ObjectCommand.declareFileFlags(&flags)
     APIServerAdmissionClient.declareFlags(&flags)
     flags.declare("all", .boolean, help: "delete all objects of the kind in the namespace")

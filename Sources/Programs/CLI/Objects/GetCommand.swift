@@ -13,7 +13,8 @@ extension Command {
   static let get = Command(
     "get", summary: "Show one or more objects, such as pods and Deployments.", operands: .objects
   ) {
-    var flags = ObjectCommand.makeFlags("get", operands: "(KIND[,KIND...] [NAME...] | KIND/NAME...)")
+    var flags = ObjectCommand.makeFlags(
+      "get", operands: "(KIND[,KIND...] [NAME...] | KIND/NAME...)")
     flags.declare("all-namespaces", letter: "A", .boolean, help: "list objects in all namespaces")
     flags.declare("output", letter: "o", .text, help: "output format: wide, json, yaml or name")
     flags.declare(
@@ -89,7 +90,9 @@ struct ObjectListing {
     } else {
       (groups, revision, code) = try await readNamedObjects()
     }
-    printGroups(groups.map { kind, objects in (kind, objects.map { Self.convertedForDisplay($0, as: kind) }) })
+    printGroups(
+      groups.map { kind, objects in (kind, objects.map { Self.convertedForDisplay($0, as: kind) }) }
+    )
     if values.boolean("watch"), code == 0, let kind = named.kinds.first {
       try await watchChanges(kind, after: revision)
     }
@@ -100,7 +103,9 @@ struct ObjectListing {
     kind.isNamespaced && !values.boolean("all-namespaces") ? client.contextNamespace : nil
   }
 
-  private func readNamedObjects() async throws -> ([(kind: Kind, objects: [StoredObject])], Int64, Int32) {
+  private func readNamedObjects() async throws -> (
+    [(kind: Kind, objects: [StoredObject])], Int64, Int32
+  ) {
     var groups: [(kind: Kind, objects: [StoredObject])] = []
     var revision: Int64 = 0
     var code: Int32 = 0
@@ -133,14 +138,16 @@ struct ObjectListing {
     guard let custom = kind.custom else { return object }
     let needsWebhook = custom.needsWebhook(from: object.json["apiVersion"]?.string)
     return object.retyped(
-      as: kind, needsWebhook ? custom.normalizedFromStorage(object.json) : custom.servedForm(object.json))
+      as: kind,
+      needsWebhook ? custom.normalizedFromStorage(object.json) : custom.servedForm(object.json))
   }
 
   private mutating func printGroups(_ groups: [(kind: Kind, objects: [StoredObject])]) {
     let all = groups.flatMap(\.objects)
     switch format {
     case .json, .yaml:
-      return Self.printDocuments(all.map(servedJSON), isOne: named.objects.count == 1, asYAML: format == .yaml)
+      return Self.printDocuments(
+        all.map(servedJSON), isOne: named.objects.count == 1, asYAML: format == .yaml)
     case .name, .table, .wide: break
     }
     guard !all.isEmpty else {
@@ -244,10 +251,12 @@ struct ObjectListing {
   private mutating func printUpdate(changed object: StoredObject, _ kind: Kind) {
     guard selector?.matches(object.meta.labels) ?? true else { return }
     switch format {
-    case .json, .yaml: Self.printDocuments([servedJSON(object)], isOne: true, asYAML: format == .yaml)
+    case .json, .yaml:
+      Self.printDocuments([servedJSON(object)], isOne: true, asYAML: format == .yaml)
     case .name: printOutput(printedName(of: object, kind))
     case .table, .wide:
-      printOutput(table.renderKeepingWidths([tableRow(object, kind, isMixed: false)]), terminator: "")
+      printOutput(
+        table.renderKeepingWidths([tableRow(object, kind, isMixed: false)]), terminator: "")
     }
   }
 }

@@ -23,7 +23,8 @@ enum ObjectCommand {
 
   static func makeFlags(_ name: String, operands: String) -> FlagSet {
     var flags = storeFlags(name, operands: operands)
-    flags.declareAPIAccessFlags(default: "this host's cluster, then $KUBECONFIG, then ~/.kube/config")
+    flags.declareAPIAccessFlags(
+      default: "this host's cluster, then $KUBECONFIG, then ~/.kube/config")
     return flags
   }
 
@@ -195,7 +196,9 @@ enum ObjectCommand {
   /// Returns whether the user has access to all keys of a store on this host.
   private static func hasLocalStore() -> Bool {
     let host = LocalStoreFinder.HostEnvironment.process
-    guard Files.exists(host.clientFilePath) else { return LocalStoreFinder.servesPlaintext(on: host) }
+    guard Files.exists(host.clientFilePath) else {
+      return LocalStoreFinder.servesPlaintext(on: host)
+    }
     return controlPlaneHosts(ofWorkerIn: Files.directory(of: host.clientFilePath)) == nil
   }
 

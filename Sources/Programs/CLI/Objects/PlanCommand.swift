@@ -11,7 +11,8 @@ extension Command {
   static let plan = Command(
     "plan", summary: "Predict what applying or deleting objects would do, without writing."
   ) {
-    var flags = ObjectCommand.makeFlags("plan", operands: "(-f FILE | -k DIR | --delete KIND/NAME...)")
+    var flags = ObjectCommand.makeFlags(
+      "plan", operands: "(-f FILE | -k DIR | --delete KIND/NAME...)")
     ObjectCommand.declareFileFlags(&flags)
     flags.declareApplyModeFlags()
     flags.declare("delete", .boolean, help: "predict the deletion of the objects")
@@ -35,7 +36,8 @@ extension Command {
       } else {
         request.mode = try values.applyMode(of: "plan")
         request.fieldManager = values.givenText("field-manager")
-        request.input = try await files.readManifests(definitions: client.customResourceDefinitions).input
+        request.input = try await files.readManifests(definitions: client.customResourceDefinitions)
+          .input
         request.pruneSelector = values.text("selector")
       }
       let plan = try await client.plan(request)
@@ -47,10 +49,12 @@ extension Command {
   private static func keysToDelete(
     _ values: FlagValues, _ files: ManifestFiles, _ client: any ObjectClient
   ) async throws -> [ObjectKey] {
-    let usage = InvalidFlagError("with --delete, specify either files or objects, such as deployment/web")
+    let usage = InvalidFlagError(
+      "with --delete, specify either files or objects, such as deployment/web")
     guard ManifestFiles.hasManifestFlags(values) == values.operands.isEmpty else { throw usage }
     if values.operands.isEmpty {
-      return try await files.readManifests(definitions: client.customResourceDefinitions).manifests.map(\.key)
+      return try await files.readManifests(definitions: client.customResourceDefinitions).manifests
+        .map(\.key)
     }
     let named = try await client.parseResourceArgument(values.operands).objects
     guard !named.isEmpty else { throw usage }

@@ -100,7 +100,9 @@ private struct WhyCommandRunner {
       throw ObjectCommandError("error: specify an object, \(examples)")
     }
     guard values.operands.count == 1, !first.contains(byte: "/") else {
-      return try await client.parseResourceArgument(values.operands).objects.map { key($0.kind, $0.name) }
+      return try await client.parseResourceArgument(values.operands).objects.map {
+        key($0.kind, $0.name)
+      }
     }
     var found: [ObjectKey] = []
     for candidate in Self.commonKinds.map({ key($0, first) }) {

@@ -45,9 +45,11 @@ extension Command {
       return runOnEventLoop { loop in
         let directory = try values.optionalOperand()
         guard !directory.isEmpty else {
-          throw InvalidFlagError("specify the application's source directory, as in 'keelson app new ./web'")
+          throw InvalidFlagError(
+            "specify the application's source directory, as in 'keelson app new ./web'")
         }
-        var application = try DockerfileAppLauncher(directory: directory, values: values, loop: loop)
+        var application = try DockerfileAppLauncher(
+          directory: directory, values: values, loop: loop)
         try await application.launch()
         return 0
       }

@@ -31,7 +31,9 @@ extension FlagValues {
   /// missing.
   func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
     do {
-      guard try await client.fetchToolbox().program != nil else { throw BuildFailure(BuildToolsImage.outdated) }
+      guard try await client.fetchToolbox().program != nil else {
+        throw BuildFailure(BuildToolsImage.outdated)
+      }
     } catch let missing as BuildFailure {
       let directory = try ClusterDirectory(clusterPath(self))
       guard try kubeconfigPaths() == [directory.kubeconfig] else { throw missing }

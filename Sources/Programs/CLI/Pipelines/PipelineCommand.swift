@@ -53,7 +53,8 @@ extension Command {
     runWithReleaseClient(flags, arguments) { releases, name, values in
       let release = try await releases.approveRelease(name)
       printOutput("\(release.name) is approved")
-      return values.boolean("no-wait") ? 0 : try await releases.followProgress(release, withLogs: false)
+      return values.boolean("no-wait")
+        ? 0 : try await releases.followProgress(release, withLogs: false)
     }
   }
 
@@ -73,7 +74,8 @@ extension Command {
       runAddOnProcess("pipelines", values) { client, loop, logger in
         try Machine.raiseOpenFilesLimit()
         guard let address = SocketAddress(flag: values.text("listen")) else {
-          throw InvalidFlagError("--listen: expected an IP address and a port, such as 192.0.2.10:5443")
+          throw InvalidFlagError(
+            "--listen: expected an IP address and a port, such as 192.0.2.10:5443")
         }
         let gateway = try RegistryGateway(
           certificates: values.text("cert-dir"), secret: AddOn.registrySecret, client: client,
@@ -102,7 +104,9 @@ extension Command {
     runCommand(flags, arguments) { values in
       runOnEventLoop { loop in
         let name = try values.optionalOperand()
-        guard !name.isEmpty else { throw InvalidFlagError("usage: \(flags.command) \(flags.operands)") }
+        guard !name.isEmpty else {
+          throw InvalidFlagError("usage: \(flags.command) \(flags.operands)")
+        }
         let client = try values.apiClient(loop: loop)
         _ = try await client.fetchToolbox()
         let releases = ReleaseClient(client: client, namespace: values.chosenNamespace(of: client))

@@ -23,8 +23,8 @@ struct ReleaseClient {
     return [Release(release)]
   }
 
-  /// Returns the last release from `named`. Waits for a new pipeline to poll its repository for the
-  /// first time.
+  /// Returns the last release from `findReleases`. Waits for a new pipeline to poll its repository
+  /// for the first time.
   func newestRelease(_ name: String) async throws -> Release {
     if let release = try await findReleases(name).last { return release }
     let address = Pipeline.collection.address(of: name, in: namespace)
@@ -43,7 +43,8 @@ struct ReleaseClient {
       throw notFoundError("pipeline \(name)")
     }
     for _ in 1...20 {
-      let write = pipeline.releaseCreationWrite(of: revision, after: try await releases(of: pipeline))
+      let write = pipeline.releaseCreationWrite(
+        of: revision, after: try await releases(of: pipeline))
       do {
         return Release(try await client.create(write.body, in: write.path))
       } catch {

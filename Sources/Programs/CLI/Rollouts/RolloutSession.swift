@@ -27,7 +27,9 @@ struct RolloutSession {
   init(_ values: FlagValues, loop: EventLoop) async throws {
     var parts = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
     if parts.count == 2, Self.kinds.contains(parts[0]) { parts.removeFirst() }
-    guard parts.count == 1 else { throw InvalidFlagError("specify the name of one Rollout or Deployment") }
+    guard parts.count == 1 else {
+      throw InvalidFlagError("specify the name of one Rollout or Deployment")
+    }
     api = try values.apiClient(loop: loop)
     let given = PercentEncoding.encoded(values.text("namespace"))
     let namespace = given.isEmpty ? api.context.namespace : given

@@ -14,5 +14,6 @@ extension Command {
         "backup": "'keelson store snapshot save FILE'", "delete": "'keelson store del'",
         "restore": "the steps in 'keelson help snapshots'",
       ]),
-    name: "store", arrange: { StoreCommand.movingFlagsAfterSubcommand(StoreSubcommands.rawArguments($0)) })
+    name: "store",
+    arrange: { StoreCommand.movingFlagsAfterSubcommand(StoreSubcommands.rawArguments($0)) })
 }

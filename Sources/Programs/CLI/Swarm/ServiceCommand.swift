@@ -15,8 +15,9 @@ extension Command {
       ]),
     name: "service")
 
-  private static let serviceCreate = swarmSubcommand("service create IMAGE [COMMAND...]", "Create a service.")
-  { flags in
+  private static let serviceCreate = swarmSubcommand(
+    "service create IMAGE [COMMAND...]", "Create a service."
+  ) { flags in
     flags.declare("name", .text, help: "service name (default: a random name)")
     flags.declare(
       "env-file", .repeated, help: "file with environment variables, one KEY=VALUE per line")
@@ -27,7 +28,8 @@ extension Command {
       name: call.values.isGiven("name") ? call.values.text("name") : random,
       image: call.operands[0], command: Array(call.operands.dropFirst()))
     for path in call.values.repeatedValues("env-file") {
-      let lines = try call.readFileOrStandardInput(path).text.split(whereSeparator: \.isNewline).map(String.init)
+      let lines = try call.readFileOrStandardInput(path).text.split(whereSeparator: \.isNewline)
+        .map(String.init)
       spec.setVariables(lines, environment: environmentVariables())
     }
     try call.report(spec.apply(call.values, environment: environmentVariables()))
@@ -36,8 +38,9 @@ extension Command {
     try await call.waitForConvergence([plan])
   }
 
-  private static let serviceList = swarmSubcommand("service ls", "List the services.", flags: SwarmFlags.declareListFlags)
-  { call in
+  private static let serviceList = swarmSubcommand(
+    "service ls", "List the services.", flags: SwarmFlags.declareListFlags
+  ) { call in
     try call.printList(await call.swarm.services(), truncates: true)
   }
 
@@ -95,7 +98,8 @@ extension Command {
     flags: { SwarmFlags.declareWaitFlags(&$0) },
     run: rollBackService)
 
-  private static let serviceRemove = swarmSubcommand("service rm SERVICE...", "Remove services.") { call in
+  private static let serviceRemove = swarmSubcommand("service rm SERVICE...", "Remove services.") {
+    call in
     try await call.forEachContinuingOnError(call.operands) { reference in
       try await call.swarm.remove(call.swarm.service(reference))
       printOutput(reference)

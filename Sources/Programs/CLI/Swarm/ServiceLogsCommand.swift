@@ -5,7 +5,9 @@ import DockerCore
 import Linux
 
 extension Command {
-  static let serviceLogs = swarmSubcommand("service logs SERVICE", "Print the logs of a service's tasks.") {
+  static let serviceLogs = swarmSubcommand(
+    "service logs SERVICE", "Print the logs of a service's tasks."
+  ) {
     flags in
     flags.declare(
       "follow", letter: "f", .boolean, help: "stream the logs, including those of new tasks")
@@ -25,7 +27,8 @@ extension Command {
     guard logs.tailLines != nil || values.text("tail") == "all" else {
       throw InvalidFlagError("--tail: expected a number of lines, or \"all\"")
     }
-    logs.sinceTime = values.isGiven("since") ? try parseTime(since: values.text("since")).rfc3339 : nil
+    logs.sinceTime =
+      values.isGiven("since") ? try parseTime(since: values.text("since")).rfc3339 : nil
     logs.showsTimes = values.boolean("timestamps")
     logs.awaitsMore = true
     logs.prefix = { values.boolean("raw") ? "" : "\($0.pod)@\($0.node)    | " }

@@ -11,7 +11,9 @@ extension Command {
       rows: [stackDeploy, stackList, stackTasks, stackServices, stackRemove]),
     name: "stack")
 
-  private static let stackDeploy = swarmSubcommand("stack deploy STACK", "Create or update a stack.") {
+  private static let stackDeploy = swarmSubcommand(
+    "stack deploy STACK", "Create or update a stack."
+  ) {
     flags in
     flags.declare(
       "compose-file", letter: "c", .repeated,
@@ -35,10 +37,13 @@ extension Command {
       call.operands[0], project: project, contents: loader.secretAndConfigContents(of: project),
       resolvesImages: call.values.text("resolve-image") != "never")
     try call.report(loader.warnings + stack.findings)
-    try await call.waitForConvergence(call.swarm.deploy(stack, prunes: call.values.boolean("prune")))
+    try await call.waitForConvergence(
+      call.swarm.deploy(stack, prunes: call.values.boolean("prune")))
   }
 
-  private static let stackList = swarmSubcommand("stack ls", "List the stacks.", flags: SwarmFlags.declareFormatFlag) {
+  private static let stackList = swarmSubcommand(
+    "stack ls", "List the stacks.", flags: SwarmFlags.declareFormatFlag
+  ) {
     call in
     let listing = DockerTable(stacksOf: try await call.swarm.services())
     for line in try listing.lines(format: call.values.text("format")) { printOutput(line) }
@@ -68,7 +73,9 @@ extension Command {
     SwarmFlags.declareWaitFlags(&flags, detaches: true)
   } run: { call in
     let awaited = call.values.boolean("detach") ? [] : try await call.stackServices()
-    try await call.forEachContinuingOnError(call.operands) { try await call.swarm.remove(stack: $0) }
+    try await call.forEachContinuingOnError(call.operands) {
+      try await call.swarm.remove(stack: $0)
+    }
     try await call.swarm.awaitTermination(of: awaited, within: call.values.duration("timeout"))
   }
 }

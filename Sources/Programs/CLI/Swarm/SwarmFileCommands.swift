@@ -19,8 +19,11 @@ extension Command {
         content: call.readFileOrStandardInput(call.operands[1]))
       printOutput(try await call.swarm.create(file))
     }
-    let list = swarmSubcommand("\(noun) ls", "List the \(noun)s.", flags: SwarmFlags.declareListFlags) { call in
-      let columns = kind == .secret ? SwarmSecretOrConfig.secretColumns : SwarmSecretOrConfig.columns
+    let list = swarmSubcommand(
+      "\(noun) ls", "List the \(noun)s.", flags: SwarmFlags.declareListFlags
+    ) { call in
+      let columns =
+        kind == .secret ? SwarmSecretOrConfig.secretColumns : SwarmSecretOrConfig.columns
       try call.printList(await call.swarm.files(kind), columns: columns)
     }
     let inspect = swarmSubcommand(
@@ -30,7 +33,8 @@ extension Command {
       let files = try await call.swarm.files(kind)
       try await call.printInspectOutput { try files.findByNameOrID(noun, $0).inspection }
     }
-    let remove = swarmSubcommand("\(noun) rm NAME...", "Remove \(noun)s that no service uses.") { call in
+    let remove = swarmSubcommand("\(noun) rm NAME...", "Remove \(noun)s that no service uses.") {
+      call in
       try await call.forEachContinuingOnError(call.operands) { reference in
         try await call.swarm.remove(call.swarm.files(kind).findByNameOrID(noun, reference))
         printOutput(reference)

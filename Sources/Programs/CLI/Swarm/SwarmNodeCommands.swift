@@ -7,7 +7,9 @@ import Linux
 extension Command {
   static let swarmNodeVerbs = [nodeList, nodeTasks, nodeInspect, nodeUpdate, nodeRemove]
 
-  private static let nodeList = swarmSubcommand("node ls", "List the nodes.", flags: SwarmFlags.declareListFlags) {
+  private static let nodeList = swarmSubcommand(
+    "node ls", "List the nodes.", flags: SwarmFlags.declareListFlags
+  ) {
     call in
     try call.printList(await call.swarm.nodes())
   }
@@ -25,7 +27,8 @@ extension Command {
   }
 
   private static let nodeInspect = swarmSubcommand(
-    "node inspect NODE...", "Show detailed information about nodes.", flags: SwarmFlags.declareInspectFlags
+    "node inspect NODE...", "Show detailed information about nodes.",
+    flags: SwarmFlags.declareInspectFlags
   ) { call in
     let nodes = try await call.swarm.nodes()
     try await call.printInspectOutput { try nodes.findNode($0).inspection }
@@ -50,11 +53,13 @@ extension Command {
     }
     try await call.swarm.update(
       call.swarm.nodes().findNode(call.operands[0]), to: availability,
-      adding: call.values.repeatedValues("label-add"), removing: call.values.repeatedValues("label-rm"))
+      adding: call.values.repeatedValues("label-add"),
+      removing: call.values.repeatedValues("label-rm"))
     printOutput(call.operands[0])
   }
 
-  private static let nodeRemove = swarmSubcommand("node rm NODE...", "Remove nodes that are down.") { flags in
+  private static let nodeRemove = swarmSubcommand("node rm NODE...", "Remove nodes that are down.")
+  { flags in
     flags.declare("force", letter: "f", .boolean, help: "remove the node even if it is not down")
   } run: { call in
     try await call.forEachContinuingOnError(call.operands) { reference in

@@ -36,7 +36,8 @@ extension Command {
     let scope = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"
     let now = Machine.wallTime()
     guard !query.name.isEmpty else {
-      let report = CommandReport.listReport(list, showsNamespaces: query.namespace.isEmpty, now: now)
+      let report = CommandReport.listReport(
+        list, showsNamespaces: query.namespace.isEmpty, now: now)
       try values.show(
         report, ifEmpty: "No matching pods were deleted from \(scope) in the last 24 hours.")
       return 0

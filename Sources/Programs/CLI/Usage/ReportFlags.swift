@@ -38,7 +38,9 @@ extension FlagValues {
 
   /// Returns the single operand, or an empty string if there is none.
   func optionalOperand() throws(InvalidFlagError) -> String {
-    guard operands.count <= 1 else { throw InvalidFlagError("unexpected argument \"\(operands[1])\"") }
+    guard operands.count <= 1 else {
+      throw InvalidFlagError("unexpected argument \"\(operands[1])\"")
+    }
     return operands.first ?? ""
   }
 

@@ -17,7 +17,8 @@ extension Command {
     .reportFlags("top pool", operands: "", isNamespaced: false)
   } run: { flags, arguments in
     runTop(flags, arguments) { values, collector in
-      try values.show(.totalsReport(of: try await collector.fetchNodeSummaries()), ifEmpty: "No nodes found.")
+      try values.show(
+        .totalsReport(of: try await collector.fetchNodeSummaries()), ifEmpty: "No nodes found.")
     }
   }
 
@@ -65,7 +66,8 @@ extension Command {
   private static let podOrders =
     "cpu, memory or storage, optionally followed by .requested or .limit"
 
-  private static func topSortOrder(_ values: FlagValues, ofPods: Bool) throws(InvalidFlagError) -> TopSortOrder?
+  private static func topSortOrder(_ values: FlagValues, ofPods: Bool) throws(InvalidFlagError)
+    -> TopSortOrder?
   {
     guard values.isGiven("sort-by") else { return nil }
     guard let order = TopSortOrder(values.text("sort-by"), ofPods: ofPods) else {

@@ -75,7 +75,8 @@ public enum ObjectReadiness: Equatable, Sendable {
         statusCount("updatedNumberScheduled"), statusCount("numberAvailable")
       )
       : (
-        object.at("spec", "replicas").int64 ?? 1, statusCount("replicas"), statusCount("updatedReplicas"),
+        object.at("spec", "replicas").int64 ?? 1, statusCount("replicas"),
+        statusCount("updatedReplicas"),
         statusCount("availableReplicas")
       )
     let strategy = object.at("spec", "updateStrategy")
@@ -113,7 +114,8 @@ public enum ObjectReadiness: Equatable, Sendable {
     return .waiting("\(succeeded) of \(job.at("spec", "completions").int64 ?? 1) pods completed")
   }
 
-  private static func claimReadiness(_ claim: JSONValue, lateBindingClasses: Set<String>) -> ObjectReadiness
+  private static func claimReadiness(_ claim: JSONValue, lateBindingClasses: Set<String>)
+    -> ObjectReadiness
   {
     if claim.at("status", "phase") == "Bound" { return .done("bound") }
     if claim.at("status", "phase") == "Lost" { return .failed("its volume is lost") }

@@ -42,8 +42,10 @@ extension DeletedPod {
     let peaks = containers.compactMap(\.peak)
     let peak = peaks.isEmpty ? nil : peaks.reduce(.zero, +)
     return [
-      namespace, name, terminationReason, "\(restarts)", TopResource.cpu.formatAmount(peak?.cpu.milliValue),
-      TopResource.memory.formatAmount(peak?.memoryBytes), durationText(from: deletedAt, to: now), node,
+      namespace, name, terminationReason, "\(restarts)",
+      TopResource.cpu.formatAmount(peak?.cpu.milliValue),
+      TopResource.memory.formatAmount(peak?.memoryBytes), durationText(from: deletedAt, to: now),
+      node,
       owner.isEmpty ? "<none>" : workload,
     ]
   }

@@ -25,7 +25,8 @@ public struct HelpSearch: Sendable {
   /// Matches beyond this number are listed only by name.
   private static let detailedMax = 6
   private static let excerptWordsMax = 16
-  private static let fillerWords = ["a", "an", "do", "how", "i", "my", "the", "to"].map(lowercasedBytes)
+  private static let fillerWords = ["a", "an", "do", "how", "i", "my", "the", "to"].map(
+    lowercasedBytes)
 
   public init(_ query: [String]) {
     let all = query.flatMap { $0.split(byte: " ") }.map { Self.lowercasedBytes(String($0)) }
@@ -36,7 +37,8 @@ public struct HelpSearch: Sendable {
   public var isEmpty: Bool { words.isEmpty }
 
   /// Lists the documents that contain every word, best first. Returns nil if there is none.
-  public func formatResults(_ title: String, _ documents: [Document], label: (String) -> String) -> String?
+  public func formatResults(_ title: String, _ documents: [Document], label: (String) -> String)
+    -> String?
   {
     let matches = documents.compactMap(match).sorted { $0.score > $1.score }
     guard !matches.isEmpty else { return nil }
@@ -80,7 +82,8 @@ public struct HelpSearch: Sendable {
 
   private func excerpt(of paragraph: String) -> String {
     let all = paragraph.split(byte: " ").map(String.init).drop { ["##", "###", "|"].contains($0) }
-    let first = all.firstIndex { Self.contains(words[0], in: Self.lowercasedBytes($0)) } ?? all.startIndex
+    let first =
+      all.firstIndex { Self.contains(words[0], in: Self.lowercasedBytes($0)) } ?? all.startIndex
     let start = max(all.startIndex, min(first - 4, all.endIndex - Self.excerptWordsMax))
     let shown = all[start...].prefix(Self.excerptWordsMax)
     return (start > all.startIndex ? "... " : "") + shown.joined(separator: " ")

@@ -41,7 +41,9 @@ extension CommandReport {
   public static func formatVersions(_ items: [JSONValue], showsNamespaces: Bool, showsHeading: Bool)
     -> String
   {
-    let rows = items.map { [$0.memberText("namespace"), $0.memberText("object")] + authorColumns(of: $0) }
+    let rows = items.map {
+      [$0.memberText("namespace"), $0.memberText("object")] + authorColumns(of: $0)
+    }
     let heading = showsHeading && !rows.isEmpty ? [["NAMESPACE", "NAME"] + authorHeading] : []
     return TextTable.kubectl.text(
       (heading + rows).map { $0.dropFirst(showsNamespaces ? 0 : 1).map(singleLine) })
@@ -53,7 +55,9 @@ extension CommandReport {
 
   public static func blameReport(_ response: JSONValue) -> CommandReport {
     let rows = response.at("items").elements.map {
-      (authorColumns(of: $0) + ["\($0.memberText("path")): \(FieldChangeFormatter.truncatedText($0.at("value"), 60))"]).map(singleLine)
+      (authorColumns(of: $0) + [
+        "\($0.memberText("path")): \(FieldChangeFormatter.truncatedText($0.at("value"), 60))"
+      ]).map(singleLine)
     }
     return CommandReport(formatTable(authorHeading + ["FIELD"], rows), response)
   }
@@ -63,7 +67,9 @@ extension CommandReport {
     let forecast = plan.at("forecast")
     return formatObjectChanges(plan.at("steps"))
       + formatSection("Pods", forecast.at("workloads").elements.compactMap(podChangesText))
-      + formatSection("Predicted problems", forecast.stringArrayMember("problems") + forecast.stringArrayMember("warnings"))
+      + formatSection(
+        "Predicted problems",
+        forecast.stringArrayMember("problems") + forecast.stringArrayMember("warnings"))
       + formatSection("Notes", plan.stringArrayMember("notes"))
       + formatSection("Cannot be undone", plan.stringArrayMember("problems"))
       + formatSection("Conflicts", plan.stringArrayMember("conflicts"))
@@ -71,7 +77,9 @@ extension CommandReport {
 
   /// Returns the sentence that `why` prints for a change.
   public static func formatLastChange(_ item: JSONValue) -> String {
-    let (cells, summary) = (authorColumns(of: item), FieldChangeFormatter.summary(item.at("fields")))
+    let (cells, summary) = (
+      authorColumns(of: item), FieldChangeFormatter.summary(item.at("fields"))
+    )
     return singleLine(
       "Last change before the failure: \(cells[2]) \(item.memberText("action")) \(item.memberText("object")) at "
         + "\(cells[1]) (revision \(cells[0]))\(summary.isEmpty ? "" : ": " + summary).")
@@ -80,7 +88,8 @@ extension CommandReport {
   /// Lists objects, each with its action and its changed fields.
   static func formatObjectChanges(_ items: JSONValue) -> String {
     items.elements.map {
-      "\($0.memberText("action")) \($0.objectArguments)\n" + FieldChangeFormatter.formatChanges($0.at("fields"))
+      "\($0.memberText("action")) \($0.objectArguments)\n"
+        + FieldChangeFormatter.formatChanges($0.at("fields"))
     }.joined()
   }
 

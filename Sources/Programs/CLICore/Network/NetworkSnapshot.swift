@@ -79,7 +79,9 @@ public struct NetworkSnapshot: Sendable {
 
   /// Returns the service table row that a node's kernel should have, computed by the proxy's own
   /// code.
-  func expectedVirtualService(_ frontend: Frontend, of service: StoredObject, on node: String) -> VirtualService? {
+  func expectedVirtualService(_ frontend: Frontend, of service: StoredObject, on node: String)
+    -> VirtualService?
+  {
     guard let network = network(of: node, frontend.endpoint.address.family) else { return nil }
     var table = NodeServiceTable(node: node, networks: [network])
     _ = table.setHostAddresses([network.nodeAddress])
@@ -97,6 +99,7 @@ public struct NetworkSnapshot: Sendable {
     // Use a placeholder, because no object records the pod CIDR. The CIDR is only used to exclude
     // external IPs within it, whose rules the probes then report as missing.
     let placeholderRange = IPRange(only: IPAddress(family, bits: 0))
-    return NodeNetworkSettings(nodeAddress: address, clusterRange: placeholderRange, serviceRange: services)
+    return NodeNetworkSettings(
+      nodeAddress: address, clusterRange: placeholderRange, serviceRange: services)
   }
 }

@@ -54,7 +54,8 @@ extension NetworkTrace {
       let failure = try probe(.route(address), on: node, in: peer.pod).failure
     else { return }
     let ownerSuffix = owner.flatMap { $0 == "\(address)" ? nil : " (\($0))" } ?? ""
-    throw TraceInterruption(.route, "\(peer.title) has no route to \(address)\(ownerSuffix): \(failure)")
+    throw TraceInterruption(
+      .route, "\(peer.title) has no route to \(address)\(ownerSuffix): \(failure)")
   }
 
   mutating func probeListeningPorts(of path: ConnectionPath) throws(TraceInterruption) {

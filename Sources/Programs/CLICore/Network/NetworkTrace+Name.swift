@@ -6,7 +6,9 @@ import Objects
 
 /// Resolves a name as the client's programs would.
 extension NetworkTrace {
-  mutating func resolve(_ name: String, for client: NetworkPeer) throws(TraceInterruption) -> IPAddress {
+  mutating func resolve(_ name: String, for client: NetworkPeer) throws(TraceInterruption)
+    -> IPAddress
+  {
     guard case .pod(let podName) = request.client, let pod = snapshot.object(.pod, podName),
       let node = client.node
     else {
@@ -24,7 +26,9 @@ extension NetworkTrace {
         throw TraceInterruption(
           .name, "\(pod.title) does not use the cluster DNS server because it has \(mode)")
       }
-      guard let failure = response.failure else { throw nameNotFoundFailure(of: name, expectedName, service) }
+      guard let failure = response.failure else {
+        throw nameNotFoundFailure(of: name, expectedName, service)
+      }
       if let server = snapshot.nameServer(on: node, .v4) {
         _ = try checkPolicy(.egress, from: client, to: server, .udp, 53)
       }
@@ -61,7 +65,9 @@ extension NetworkTrace {
     return mode.hasPrefix("ClusterFirst") ? nil : "dnsPolicy \(mode)"
   }
 
-  private func nameNotFoundFailure(of name: String, _ expectedName: NamespacedName?, _ service: StoredObject?)
+  private func nameNotFoundFailure(
+    of name: String, _ expectedName: NamespacedName?, _ service: StoredObject?
+  )
     -> TraceInterruption
   {
     if let service {

@@ -102,7 +102,9 @@ extension NetworkTrace {
     snapshot.slices(of: service).contains { !EndpointsRecord($0.json).endpoints.isEmpty }
   }
 
-  private func checkClientIsAllowed(_ client: NetworkPeer, of service: StoredObject, at address: IPAddress)
+  private func checkClientIsAllowed(
+    _ client: NetworkPeer, of service: StoredObject, at address: IPAddress
+  )
     throws(TraceInterruption)
   {
     let record = ServiceRecord(service.json)

@@ -141,7 +141,8 @@ public struct NetworkTrace: Sendable {
     }
   }
 
-  func path(from client: NetworkPeer, to server: NetworkPeer) throws(TraceInterruption) -> ConnectionPath
+  func path(from client: NetworkPeer, to server: NetworkPeer) throws(TraceInterruption)
+    -> ConnectionPath
   {
     let declared = (server.pod?.json["spec"]?["containers"]?.array ?? [])
       .flatMap { $0["ports"]?.array ?? [] }

@@ -17,8 +17,10 @@ extension CommandReport {
       json[resource.jsonName] = .object(values)
       let row = [
         resource.rawValue, resource.formatAmount(totals.total),
-        resource.formatAmount(totals.requested) + percentageSuffix(totals.requested, of: totals.total),
-        resource.formatAmount(totals.used) + percentageSuffix(totals.used, of: physical), resource.formatAmount(totals.free),
+        resource.formatAmount(totals.requested)
+          + percentageSuffix(totals.requested, of: totals.total),
+        resource.formatAmount(totals.used) + percentageSuffix(totals.used, of: physical),
+        resource.formatAmount(totals.free),
         resource.formatAmount(physical),
       ]
       rows.append(row.dropLast(hiddenCount))
@@ -35,12 +37,15 @@ extension CommandReport {
       [$0.rawValue.uppercased(), "REQ", "USED", "FREE"]
     }
     return CommandReport(
-      text: formatTable(["NAME"] + heading, nodes.map(\.row)), json: ["items": .array(nodes.map(\.json))],
+      text: formatTable(["NAME"] + heading, nodes.map(\.row)),
+      json: ["items": .array(nodes.map(\.json))],
       notes: NodeResourcePool(nodes: nodes).notes)
   }
 
   /// Returns a row for each pod, with three columns for each resource.
-  public static func podsReport(_ pods: [PodResourceSummary], showsNamespaces: Bool) -> CommandReport {
+  public static func podsReport(_ pods: [PodResourceSummary], showsNamespaces: Bool)
+    -> CommandReport
+  {
     let columns = PodResourceSummary.resources.flatMap {
       [$0.rawValue.uppercased(), "REQ", "LIMIT"]
     }
@@ -80,7 +85,9 @@ extension NodeResourceSummary {
 
 extension PodResourceSummary {
   fileprivate var row: [String] {
-    let columns = Self.resources.flatMap { [used[$0], requestedAmount($0), limit($0)].map($0.formatAmount) }
+    let columns = Self.resources.flatMap {
+      [used[$0], requestedAmount($0), limit($0)].map($0.formatAmount)
+    }
     return [meta.namespace, meta.name, summary.node.isEmpty ? "<none>" : summary.node] + columns
   }
 

@@ -50,7 +50,8 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
     }
     let encoded = Array((login.contains(byte: ":") ? login : login + ":").utf8)
     guard let pair = PercentEncoding.decoded(encoded[...], plusIsSpace: false) else {
-      throw InvalidURLError(variable: variable, reason: "write % as %25 in the user name and password")
+      throw InvalidURLError(
+        variable: variable, reason: "write % as %25 in the user name and password")
     }
     authorization = "Basic " + Base64.encode(Bytes(pair))
   }

@@ -34,7 +34,8 @@ public struct GRPCStatus: Error, Hashable, Sendable {
     if let text = trailers[FieldName.grpcStatus], let code = parseDecimal(text),
       code <= UInt64(UInt32.max)
     {
-      let message = trailers[FieldName.grpcMessage].map { GRPCMessagePercentEncoding.decode($0).text } ?? ""
+      let message =
+        trailers[FieldName.grpcMessage].map { GRPCMessagePercentEncoding.decode($0).text } ?? ""
       self.init(code: UInt32(code), message: message)
       return
     }

@@ -39,7 +39,9 @@ extension HTTP2Connection {
       guard !isIdle(stream) else { throw .badStream(type: header.type, stream: stream) }
       return .discarded(try receiveOnClosedStream(stream))
     }
-    if streams[slot].isRemoteClosed { return .discarded(try resetStreamWithError(stream, .streamClosed)) }
+    if streams[slot].isRemoteClosed {
+      return .discarded(try resetStreamWithError(stream, .streamClosed))
+    }
     guard streams[slot].hasReceivedHeaders else {
       return .discarded(try resetStreamWithError(stream, .protocolError))
     }
@@ -101,7 +103,9 @@ extension HTTP2Connection {
     data.remaining -= part.count
     longData = data.remaining == 0 ? nil : data
     // The stream may have been closed since the frame started.
-    guard data.isAccepted, let slot = streams.findAndCacheSlot(data.header.stream) else { return nil }
+    guard data.isAccepted, let slot = streams.findAndCacheSlot(data.header.stream) else {
+      return nil
+    }
     if data.remaining == 0 { finishData(data.header, slot) }
     let endsHere = data.remaining == 0 && data.header.has(FrameFlags.endStream)
     return .data(stream: data.header.stream, part, endStream: endsHere)

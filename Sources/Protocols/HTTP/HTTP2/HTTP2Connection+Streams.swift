@@ -139,7 +139,8 @@ extension HTTP2Connection {
     _ slot: Int, _ section: HPACKDecoder.HeaderSection, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    guard endStream, HeaderValidator.areValidTrailers(section), (streams[slot].contentRemaining ?? 0) == 0
+    guard endStream, HeaderValidator.areValidTrailers(section),
+      (streams[slot].contentRemaining ?? 0) == 0
     else {
       return try resetStreamWithError(stream, .protocolError)
     }

@@ -25,7 +25,9 @@ public struct SPDYReader: Sendable {
   /// input is consumed. After an error, the connection is unusable.
   public mutating func nextFrame(from input: inout Bytes) throws(SPDYError) -> SPDYFrame? {
     while bufferInput(to: SPDYFrame.headBytes, from: &input) {
-      let (first, second) = try (Self.uint32(0, of: partial.bytes), Self.uint32(1, of: partial.bytes))
+      let (first, second) = try (
+        Self.uint32(0, of: partial.bytes), Self.uint32(1, of: partial.bytes)
+      )
       let length = Int(second) & SPDYFrame.payloadBytesMax
       let isControl = first & SPDYFrame.controlBit != 0
       if isControl {
@@ -56,7 +58,8 @@ public struct SPDYReader: Sendable {
     let number = try Self.uint32(0, of: payload)
     let stream = number & ~SPDYFrame.controlBit
     switch type {
-    case .synStream: return .open(stream: stream, try decompressHeaders(payload.dropFirst(10)), isLast: isLast)
+    case .synStream:
+      return .open(stream: stream, try decompressHeaders(payload.dropFirst(10)), isLast: isLast)
     case .synReply, .headers:
       // These fields are unused, but must be decompressed because later blocks refer to them.
       _ = try decompressHeaders(payload.dropFirst(4))

@@ -36,7 +36,8 @@ public struct SPDYWriter: Sendable {
   private static func encodeControlFrame(
     _ type: SPDYFrame.ControlType, _ payload: Bytes, isLast: Bool = false
   ) -> Bytes {
-    encodeFrame(firstWord: SPDYFrame.controlMark << 16 | UInt32(type.rawValue), payload, isLast: isLast)
+    encodeFrame(
+      firstWord: SPDYFrame.controlMark << 16 | UInt32(type.rawValue), payload, isLast: isLast)
   }
 
   private static func encodeFrame(firstWord: UInt32, _ payload: Bytes, isLast: Bool) -> Bytes {

@@ -40,7 +40,9 @@ public struct WebSocketReader: Sendable {
 
   /// Consumes bytes from the front of `input` and returns the next complete message, or nil when
   /// all input is consumed. After an error, the connection is unusable.
-  public mutating func nextMessage(from input: inout Bytes) throws(WebSocketError) -> WebSocketMessage? {
+  public mutating func nextMessage(from input: inout Bytes) throws(WebSocketError)
+    -> WebSocketMessage?
+  {
     while let frame = try readHeader(from: &input) {
       let part = input.prefix(frame.payloadBytes - payload.count)
       input = input.dropFirst(part.count)

@@ -52,7 +52,9 @@ public struct FieldPositions: Sendable {
     var location = nodes[root].position
     var rest = path[...]
     while !rest.isEmpty {
-      guard let next = resolveNextComponent(from: node, &rest) else { return (node, location, false) }
+      guard let next = resolveNextComponent(from: node, &rest) else {
+        return (node, location, false)
+      }
       (node, location) = next
     }
     return (node, location, true)

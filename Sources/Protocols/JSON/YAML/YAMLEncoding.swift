@@ -103,7 +103,9 @@ public enum YAMLEncoding: Sendable {
         value = readCodeUnit(2, isBigEndian)
         if (0xD800..<0xDC00).contains(value), offset + 2 <= text.count {
           let low = readCodeUnit(2, isBigEndian)
-          guard (0xDC00..<0xE000).contains(low) else { throw encodingError(start, "is not valid UTF-16") }
+          guard (0xDC00..<0xE000).contains(low) else {
+            throw encodingError(start, "is not valid UTF-16")
+          }
           value = 0x10000 + (value - 0xD800) << 10 + (low - 0xDC00)
         }
       case .utf32(let isBigEndian): value = readCodeUnit(4, isBigEndian)

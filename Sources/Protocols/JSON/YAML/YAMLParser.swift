@@ -134,7 +134,9 @@ struct YAMLParser {
   }
 
   /// Checks the size and the depth of the document with an alias expanded.
-  private mutating func countAlias(of value: ParsedValue, at location: TextPosition) throws(YAMLError) {
+  private mutating func countAlias(of value: ParsedValue, at location: TextPosition)
+    throws(YAMLError)
+  {
     let size = JSONSize(of: value.json)
     // Also count the values: members that a merge key has overridden are not in the JSON value, but
     // their positions are copied.
@@ -162,7 +164,9 @@ struct YAMLParser {
   private mutating func parseNode(_ context: NodeContext) throws(YAMLError) -> ParsedValue {
     let start = token.position
     if case .alias(let name) = token.content {
-      guard let value = anchors[Bytes(name)] else { throw makeError(.unknownAnchor(name), at: start) }
+      guard let value = anchors[Bytes(name)] else {
+        throw makeError(.unknownAnchor(name), at: start)
+      }
       next += 1
       try countValues(value.count, at: start)
       try countAlias(of: value, at: start)
@@ -250,7 +254,9 @@ struct YAMLParser {
       default: try add(parseNode(.block), to: &sequence)
       }
     }
-    if isIndented, !consume(.blockEnd) { throw unexpectedTokenError("'-' or the end of the sequence") }
+    if isIndented, !consume(.blockEnd) {
+      throw unexpectedTokenError("'-' or the end of the sequence")
+    }
     return try finishSequence(sequence)
   }
 
@@ -291,7 +297,9 @@ struct YAMLParser {
     positions.nodes[sequence.node].elements.append(value.node)
   }
 
-  private mutating func finishSequence(_ sequence: SequenceInProgress) throws(YAMLError) -> ParsedValue {
+  private mutating func finishSequence(_ sequence: SequenceInProgress) throws(YAMLError)
+    -> ParsedValue
+  {
     try countValues(1, at: positions.nodes[sequence.node].position)
     return ParsedValue(json: .array(sequence.elements), node: sequence.node, count: sequence.count)
   }
@@ -364,7 +372,8 @@ struct YAMLParser {
   }
 
   private mutating func addMember(
-    _ key: ParsedValue, keyToken: YAMLToken.Content, at location: TextPosition, _ value: ParsedValue,
+    _ key: ParsedValue, keyToken: YAMLToken.Content, at location: TextPosition,
+    _ value: ParsedValue,
     to mapping: inout MappingInProgress
   ) throws(YAMLError) {
     mapping.count += value.count
@@ -422,7 +431,8 @@ struct YAMLParser {
     }
   }
 
-  private mutating func finishMapping(_ mapping: MappingInProgress) throws(YAMLError) -> ParsedValue {
+  private mutating func finishMapping(_ mapping: MappingInProgress) throws(YAMLError) -> ParsedValue
+  {
     try countValues(1, at: positions.nodes[mapping.node].position)
     return ParsedValue(json: .object(mapping.object), node: mapping.node, count: mapping.count)
   }

@@ -145,12 +145,16 @@ struct YAMLScanner {
 
   private mutating func skipToToken() throws(YAMLError) {
     while true {
-      while peekByte() == 0x20 || peekByte() == 0x09 && (flowDepth > 0 || !isKeyAllowed) { advance() }
+      while peekByte() == 0x20 || peekByte() == 0x09 && (flowDepth > 0 || !isKeyAllowed) {
+        advance()
+      }
       // Tabs are allowed on a line with only white space and a comment.
       if peekByte() == 0x09 {
         var ahead = 0
         while isBlank(ahead) { ahead += 1 }
-        if isLineBreak(ahead) || isEnd(ahead) || peekByte(ahead) == UInt8(ascii: "#") { advance(ahead) }
+        if isLineBreak(ahead) || isEnd(ahead) || peekByte(ahead) == UInt8(ascii: "#") {
+          advance(ahead)
+        }
       }
       if peekByte() == UInt8(ascii: "#") { skipComment() }
       guard !isAtEnd, isLineBreak() else { return }
@@ -282,7 +286,9 @@ struct YAMLScanner {
       isKeyAllowed = false
     } else {
       if flowDepth == 0 {
-        guard isKeyAllowed else { throw makeError(.notAllowedHere("a second ': ' on the same line")) }
+        guard isKeyAllowed else {
+          throw makeError(.notAllowedHere("a second ': ' on the same line"))
+        }
         openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
       }
       isKeyAllowed = flowDepth == 0

@@ -36,7 +36,9 @@ enum YAMLTag: String {
   static func resolveScalar(
     _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at position: TextPosition
   ) throws(YAMLError) -> JSONValue {
-    guard let tag else { return isPlain ? try resolvePlainScalar(text, at: position) : .string(text) }
+    guard let tag else {
+      return isPlain ? try resolvePlainScalar(text, at: position) : .string(text)
+    }
     let problem = YAMLError(reason: .invalidForTag(tag.rawValue, value: text), position: position)
     if tag == .binary {
       let digits = text.utf8.filter { $0 != 0x0A && $0 != 0x0D }
@@ -76,10 +78,12 @@ enum YAMLTag: String {
 
   /// Whether the text resolves to a string when written as a plain scalar.
   static func resolvesToString(_ text: String) -> Bool {
-    (try? resolvePlainScalar(text, at: TextPosition(line: 1, column: 1)).string != nil && text != "<<") ?? false
+    (try? resolvePlainScalar(text, at: TextPosition(line: 1, column: 1)).string != nil
+      && text != "<<") ?? false
   }
 
-  private static func resolvePlainScalar(_ text: String, at position: TextPosition) throws(YAMLError)
+  private static func resolvePlainScalar(_ text: String, at position: TextPosition)
+    throws(YAMLError)
     -> JSONValue
   {
     switch text {
@@ -105,7 +109,8 @@ enum YAMLTag: String {
 
   private static func parseNumber(_ text: String) -> JSONValue? {
     let (unsigned, isNegative) = splitSign(of: text)
-    return parseInteger(unsigned, isNegative).map(JSONValue.number) ?? parseFloat(unsigned, isNegative)
+    return parseInteger(unsigned, isNegative).map(JSONValue.number)
+      ?? parseFloat(unsigned, isNegative)
   }
 
   private static func isFloat(_ text: String) -> Bool {

@@ -75,7 +75,8 @@ public final class HTTPConnection {
     }
   }
 
-  /// Stops reading until `resume`. Bytes that were read in this loop iteration are still delivered.
+  /// Stops reading until `resumeReading`. Bytes that were read in this loop iteration are still
+  /// delivered.
   public func pauseReading() {
     isPaused = true
     channel?.pauseReading()

@@ -195,7 +195,8 @@ final class HTTP1ServerHandler {
     pendingEvents.removeAll()
     var buffer = ByteBuffer()
     let content =
-      rejection ?? connection.server.delegate?.rejectionResponse(status, of: nil) ?? HTTPRejection(status)
+      rejection ?? connection.server.delegate?.rejectionResponse(status, of: nil)
+      ?? HTTPRejection(status)
     HTTP1Writer.writeResponse(
       status, content.fields, body: content.body, keepAlive: false, isHead: isHead, into: &buffer)
     connection.write(&buffer)
@@ -278,7 +279,9 @@ final class HTTP1ServerHandler {
     case .untilClose: if !response.isHead { buffer.write(bytes) }
     }
     connection.write(&buffer)
-    if isLast { finishResponse(keepAlive: response.keepAlive && response.isChunkable && !isDraining) }
+    if isLast {
+      finishResponse(keepAlive: response.keepAlive && response.isChunkable && !isDraining)
+    }
   }
 
   /// Sends the 101 response. Rejects a client that has sent more data already, because those bytes

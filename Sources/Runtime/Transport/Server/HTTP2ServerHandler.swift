@@ -60,13 +60,16 @@ final class HTTP2ServerHandler {
         receiveData(Bytes(), on: stream, endStream: endStream, for: delegate)
       }
     case .oversizedHeaders(let stream, _):
-      reject(stream, .headerFieldsTooLarge, delegate?.rejectionResponse(.headerFieldsTooLarge, of: nil))
+      reject(
+        stream, .headerFieldsTooLarge, delegate?.rejectionResponse(.headerFieldsTooLarge, of: nil))
     case .data(let stream, let bytes, let endStream):
       receiveData(bytes, on: stream, endStream: endStream, for: delegate)
     case .trailers(let stream, _): receiveData(Bytes(), on: stream, endStream: true, for: delegate)
     case .reset(let stream, _): handleStreamClosed(stream)
     case .writable(let stream):
-      if let call = calls.call(stream) { delegate?.callWritable(on: streamID(stream), tag: call.tag) }
+      if let call = calls.call(stream) {
+        delegate?.callWritable(on: streamID(stream), tag: call.tag)
+      }
       if case .responding = requests[stream] { delegate?.requestWritable(on: streamID(stream)) }
     case .pong: break
     // A client that sends GOAWAY closes the connection when its streams have ended.
@@ -119,7 +122,8 @@ final class HTTP2ServerHandler {
     if let pinged = pingedAt {
       if connection.lastReceived > pinged {
         pingedAt = nil
-      } else if now - pinged >= limits.keepAliveTimeout, !isClientStillReading(now, pinged: pinged) {
+      } else if now - pinged >= limits.keepAliveTimeout, !isClientStillReading(now, pinged: pinged)
+      {
         connection.abort()
       }
     } else if idleTime >= limits.keepAliveInterval {

@@ -265,7 +265,9 @@ public final class HTTPServer {
     listeners.append(listener)
     // One timer for all connections is cheaper than one per connection.
     if sweepTimer == nil {
-      sweepTimer = loop.scheduleRepeating(every: Intervals.sweepInterval) { [self] in checkTimeouts() }
+      sweepTimer = loop.scheduleRepeating(every: Intervals.sweepInterval) { [self] in
+        checkTimeouts()
+      }
     }
     return listener.address
   }
@@ -401,7 +403,7 @@ public final class HTTPServer {
     connections[stream.connection]?.progress(stream.stream)
   }
 
-  /// Keeps the client from sending more than one window on this call, until `releaseCredit`.
+  /// Keeps the client from sending more than one window on this call, until `resumeWindowUpdates`.
   public func pauseWindowUpdates(on stream: HTTPStreamID) {
     connections[stream.connection]?.pauseWindowUpdates(stream.stream)
   }

@@ -138,7 +138,9 @@ final class ServerConnection: Channel {
     // A client that does not trust the server may simply disconnect, or send an alert first.
     if case .opening = state, isSecure, reason != .local, hasReceived {
       server.metrics.handshakesFailed += 1
-      if let message = server.handshakeWarnings.messageToLog("TLS handshake failed", at: server.loop.now) {
+      if let message = server.handshakeWarnings.messageToLog(
+        "TLS handshake failed", at: server.loop.now)
+      {
         server.logger.warn(message, ["peer": peerAddress, "reason": reason])
       }
     }
@@ -235,7 +237,9 @@ final class ServerConnection: Channel {
 
   // MARK: - Sending responses
 
-  func streamID(_ stream: UInt32) -> HTTPStreamID { HTTPStreamID(connection: number, stream: stream) }
+  func streamID(_ stream: UInt32) -> HTTPStreamID {
+    HTTPStreamID(connection: number, stream: stream)
+  }
 
   private func withHTTP2Handler(_ body: (HTTP2ServerHandler) -> Void) {
     guard case .http2(let handler) = state else { return }

@@ -71,7 +71,8 @@ final class AccessScenario {
     }
     calls.call(steps[step].0, steps[step].1, as: Self.root) { [unowned self] status in
       let isDone = [.ok, .userExists, .roleExists].contains(status)
-      calls.runAfterRandomDelay(upTo: 20) { [unowned self] in setUp(step: isDone ? step + 1 : step) }
+      calls.runAfterRandomDelay(upTo: 20) { [unowned self] in setUp(step: isDone ? step + 1 : step)
+      }
     }
   }
 
@@ -85,7 +86,9 @@ final class AccessScenario {
     let grant = AuthRoleGrantPermissionRequest(
       name: "app", perm: AuthPermission(permType: .readwrite, key: key))
     calls.call(.roleGrantPermission, grant, as: Self.root) { [unowned self] status in
-      calls.runAfterRandomDelay(upTo: 300) { [unowned self] in status == .ok ? writeGrantedKey(key) : grantAndRevoke() }
+      calls.runAfterRandomDelay(upTo: 300) { [unowned self] in
+        status == .ok ? writeGrantedKey(key) : grantAndRevoke()
+      }
     }
   }
 
@@ -146,7 +149,9 @@ final class AccessScenario {
     }
   }
 
-  private func scheduleLockContention() { calls.runAfterRandomDelay(upTo: 200) { [unowned self] in contendForLock() } }
+  private func scheduleLockContention() {
+    calls.runAfterRandomDelay(upTo: 200) { [unowned self] in contendForLock() }
+  }
 
   /// Requests the lock. Half of the calls that time out are retried with the same lease, usually on
   /// another member.
@@ -155,7 +160,9 @@ final class AccessScenario {
     let request = LockRequest(name: Bytes(Self.queue), lease: lease)
     calls.call(method, request, as: Self.app) { [unowned self] status in
       if status == .ok { return holdLock(lease, expiry: expiry) }
-      guard status.code == 14, world.random.randomBool(Probability(1, in: 2)) else { return scheduleLockContention() }
+      guard status.code == 14, world.random.randomBool(Probability(1, in: 2)) else {
+        return scheduleLockContention()
+      }
       acquireLock(lease, expiry: expiry)
     }
   }

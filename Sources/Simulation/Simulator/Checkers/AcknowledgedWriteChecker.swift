@@ -29,7 +29,8 @@ public enum AcknowledgedWriteChecker {
   }
 
   /// Returns the keys that a completed request put.
-  private static func writtenKeys(_ request: SimulatedRequest, _ response: SimulatedResponse) -> [Bytes]
+  private static func writtenKeys(_ request: SimulatedRequest, _ response: SimulatedResponse)
+    -> [Bytes]
   {
     switch (request, response) {
     case (.put(let put), _): return [put.key]

@@ -215,7 +215,9 @@ public struct LinearizabilityChecker {
         state.leases.contains(request.id)
       else { continue }
       var trial = state
-      if matchesObservedEvents(trial.endLease(request.id), at: revision) { list.append(.operation(index)) }
+      if matchesObservedEvents(trial.endLease(request.id), at: revision) {
+        list.append(.operation(index))
+      }
     }
     for index in unknown where !used.contains(index) {
       let operation = operations[index]

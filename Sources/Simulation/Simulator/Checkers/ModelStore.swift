@@ -128,11 +128,13 @@ struct ModelStore {
       let kv = keys[compare.key]
       switch compare.targetUnion {
       case .version(let value): return isSatisfied(compare.result, kv?.version ?? 0, value)
-      case .createRevision(let value): return isSatisfied(compare.result, kv?.createRevision ?? 0, value)
+      case .createRevision(let value):
+        return isSatisfied(compare.result, kv?.createRevision ?? 0, value)
       case .modRevision(let value): return isSatisfied(compare.result, kv?.modRevision ?? 0, value)
       case .lease(let value): return isSatisfied(compare.result, kv?.lease ?? 0, value)
       // As in etcd, a value comparison on a missing key fails.
-      case .value(let value): return kv.map { isSatisfied(compare.result, $0.value, value) } ?? false
+      case .value(let value):
+        return kv.map { isSatisfied(compare.result, $0.value, value) } ?? false
       case nil: preconditionFailure("the workload names what it compares")
       }
     }

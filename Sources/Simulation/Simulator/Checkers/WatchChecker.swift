@@ -23,7 +23,8 @@ public enum WatchChecker {
   /// Returns the first violation in a run of deliveries, or nil. A run that ended with a compaction
   /// may lack its last events, but must have no gaps.
   private static func violation(
-    in run: WatchRecord.ContiguousDeliveries, of request: WatchCreateRequest, events: [Int64: [Event]],
+    in run: WatchRecord.ContiguousDeliveries, of request: WatchCreateRequest,
+    events: [Int64: [Event]],
     last: Int64?
   ) -> String? {
     var reached = run.start - 1

@@ -24,7 +24,8 @@ public enum HistorySimulation {
     // If gaps are not allowed, the first recorder suffers no fault other than crashes, and no
     // recorder may have a gap at the end.
     let allowsGaps = seed % 2 == 0
-    let world = HistorySimulationWorld(bytesMax: seed % 4 == 0 ? 4 << 10 : 32 << 10, random: random.fork())
+    let world = HistorySimulationWorld(
+      bytesMax: seed % 4 == 0 ? 4 << 10 : 32 << 10, random: random.fork())
     for _ in 0..<150 {
       let host = world.hosts[random.randomBelow(world.hosts.count)]
       switch random.randomBelow(24) {
@@ -37,7 +38,9 @@ public enum HistorySimulation {
         world.store.compact(keeping: Int64(random.randomBelow(3)))
       case 14 where allowsGaps || host !== world.hosts[0]:
         world.crash(host)
-        if random.randomBool(Probability(1, in: 2)) { host.disk = SimulatedDisk(random: random.fork()) }
+        if random.randomBool(Probability(1, in: 2)) {
+          host.disk = SimulatedDisk(random: random.fork())
+        }
         if allowsGaps, random.randomBool(Probability(1, in: 3)) { world.corruptFile(of: host) }
       default: for _ in 0...random.randomBelow(8) { world.step(host) }
       }
@@ -52,7 +55,9 @@ public enum HistorySimulation {
     return world.report
   }
 
-  private static func check(_ host: HistorySimulationWorld.Host, in world: HistorySimulationWorld, allowsGaps: Bool)
+  private static func check(
+    _ host: HistorySimulationWorld.Host, in world: HistorySimulationWorld, allowsGaps: Bool
+  )
     -> String?
   {
     var expected: [String: JSONValue] = [:]

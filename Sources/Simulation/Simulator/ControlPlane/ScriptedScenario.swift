@@ -21,7 +21,8 @@ struct ScriptedScenario: ClusterScenario {
     checkers = plan.faults.isEmpty ? [PodWriteBudgetChecker()] : []
     script = UserScript(
       random: &random, actionCount: plan.actionCount,
-      scope: UserScript.SupportedFeatures(reconcilers: reconcilers.map(\.name), hasQuotas: plan.hasQuotas))
+      scope: UserScript.SupportedFeatures(
+        reconcilers: reconcilers.map(\.name), hasQuotas: plan.hasQuotas))
   }
 
   var actions: [UserAction] {
@@ -35,7 +36,8 @@ struct ScriptedScenario: ClusterScenario {
   func differences(in cluster: SimulatedControlPlane) -> [String] {
     EndStateDescription.differences(
       expected: EndStateDescription.expectedLines(script, nodes: cluster.plan.nodes),
-      found: EndStateDescription.actualLines(in: cluster.view, running: cluster.nodes.flatMap(\.runningPods)))
+      found: EndStateDescription.actualLines(
+        in: cluster.view, running: cluster.nodes.flatMap(\.runningPods)))
   }
 
   private static func makeUserAction(_ action: UserScript.Action) -> UserAction {

@@ -148,7 +148,9 @@ final class SimulatedProcess {
     perform(effects[...], in: cluster)
   }
 
-  private func perform(_ effects: ArraySlice<ControlComponent.Effect>, in cluster: SimulatedControlPlane) {
+  private func perform(
+    _ effects: ArraySlice<ControlComponent.Effect>, in cluster: SimulatedControlPlane
+  ) {
     let incarnation = incarnation
     for (position, effect) in zip(effects.indices, effects) {
       if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection,

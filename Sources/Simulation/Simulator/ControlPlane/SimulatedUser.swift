@@ -120,7 +120,9 @@ final class SimulatedUser {
     client?.perform(.call(id, .txn(txn)))
   }
 
-  private func handleResult(_ id: StoreCallID, _ result: StoreResult, in cluster: SimulatedControlPlane) {
+  private func handleResult(
+    _ id: StoreCallID, _ result: StoreResult, in cluster: SimulatedControlPlane
+  ) {
     guard let call = pending, call.id == id else { return }
     pending = nil
     cluster.txnTracker.recordOutcome(call.entry, result)

@@ -62,7 +62,9 @@ struct TxnTracker {
     let certain = candidates.filter { entries[$0].outcome == .committed(revision: revision) }
     let possible =
       certain.isEmpty
-      ? candidates.filter { entries[$0].outcome == .unknown && entries[$0].couldComparesSucceed(before) }
+      ? candidates.filter {
+        entries[$0].outcome == .unknown && entries[$0].couldComparesSucceed(before)
+      }
       : certain
     // If only one Txn can have created this revision, record that, so that it is excluded for other
     // revisions.

@@ -95,7 +95,9 @@ struct UserScript {
       changeWorkload(position) { $0.isPaused.toggle() }
     case 55..<63:
       actions.append(
-        .deletePod(of: workloads[position], graceSeconds: random.randomBool(Probability(1, in: 3)) ? 0 : nil))
+        .deletePod(
+          of: workloads[position], graceSeconds: random.randomBool(Probability(1, in: 3)) ? 0 : nil)
+      )
     case 63..<71 where scope.hasGarbageCollection: replaceWorkload(position, &random)
     case 71..<78:
       actions += [.addFinalizer(workloads[position], isPod: true)]

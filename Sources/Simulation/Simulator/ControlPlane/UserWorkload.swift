@@ -41,7 +41,7 @@ struct UserWorkload: Hashable {
     spec.template.metadata.labels["app"] = name
     spec.template.spec = Self.podSpec(image: "app:v\(version)")
     guard kind == .deployment else { return spec }
-    // `change` needs the member even if it is false.
+    // `applyDesiredFields` needs the member even if it is false.
     spec.json["paused"] = .bool(isPaused)
     spec.revisionHistoryLimit = 2
     switch strategy {

@@ -4,7 +4,8 @@ import ClusterCore
 extension LifecycleRun {
   /// Injects a power failure, a partition, a clock jump or a kill, or ends such a fault.
   mutating func injectFault() {
-    guard let host = randomElement(cluster.hosts.indices.filter { !cluster.hosts[$0].isDestroyed }) else {
+    guard let host = randomElement(cluster.hosts.indices.filter { !cluster.hosts[$0].isDestroyed })
+    else {
       return
     }
     switch random.randomBelow(8) {
@@ -58,7 +59,8 @@ extension LifecycleRun {
       return expectedHosts(with: .store).filter { $0 != task.host }.map { .down($0) }
     }
     let duplicates = cluster.hosts.indices.filter { host in
-      let isReported = cluster.hosts[host].files.conflict.otherClusterAddress(at: cluster.now) != nil
+      let isReported =
+        cluster.hosts[host].files.conflict.otherClusterAddress(at: cluster.now) != nil
       let isOutdated = cluster.hosts[host].files.member.map { $0.store < firstCurrentStore } == true
       return cluster.hosts[host].processes != nil
         && (host == trialHost && tasks.isEmpty

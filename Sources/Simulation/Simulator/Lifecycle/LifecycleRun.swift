@@ -99,7 +99,8 @@ struct LifecycleRun {
 
   /// Handles a failed effect. If the error message recommends another command, the operator runs
   /// that command next.
-  private mutating func handleFailure(_ actor: Actor, at effect: ModelEffect, with error: any Error) {
+  private mutating func handleFailure(_ actor: Actor, at effect: ModelEffect, with error: any Error)
+  {
     guard case .command(let host) = actor else { return }
     log?("\(cluster.hosts[host].name) failed at \(effect.step): \(error)")
     lastError = error

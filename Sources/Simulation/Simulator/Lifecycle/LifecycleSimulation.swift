@@ -79,14 +79,18 @@ public enum LifecycleSimulation {
         run.writeUserValue(through: host)
       }
       let command = run.random.randomBool(Probability(1, in: 4)) ? run.command : nil
-      guard let actor = command ?? run.randomElement(run.actors), let effect = run.runUntilNextChange(actor) else {
+      guard let actor = command ?? run.randomElement(run.actors),
+        let effect = run.runUntilNextChange(actor)
+      else {
         continue
       }
       report.effects += 1
       if let violation = run.cluster.violation { return violation }
       for losesPower in crashesEverywhere ? [false, true] : [] {
         report.crashes += 1
-        guard let violation = violationAfterCrash(run, actor, losesPower: losesPower) else { continue }
+        guard let violation = violationAfterCrash(run, actor, losesPower: losesPower) else {
+          continue
+        }
         let name = run.cluster.hosts[actor.host].name
         return
           "\(losesPower ? "power failure" : "kill") on \(name) after \(effect.step): \(violation)"
@@ -96,7 +100,9 @@ public enum LifecycleSimulation {
   }
 
   /// Continues a copy of the run with a crash. Only a copy that fails is logged.
-  private static func violationAfterCrash(_ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool)
+  private static func violationAfterCrash(
+    _ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool
+  )
     -> String?
   {
     func finishCopyOfRun(isLogged: Bool) -> String? {

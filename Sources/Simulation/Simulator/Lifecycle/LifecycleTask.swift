@@ -38,7 +38,8 @@ enum LifecycleTask {
     ModelEffect(self) { cluster in
       let isJoined = cluster.hosts[host].files.plan != nil
       switch self {
-      case .initialize: return isJoined ? [ModelCluster.startHostEffect(host)] : try cluster.initialize(host)
+      case .initialize:
+        return isJoined ? [ModelCluster.startHostEffect(host)] : try cluster.initialize(host)
       case .join(_, let server, let roles, let uid):
         if isJoined { return [ModelCluster.startHostEffect(host)] }
         return try cluster.join(host, through: server, roles: roles, replacing: uid)

@@ -19,7 +19,8 @@ enum NodeDisruption: CaseIterable {
   /// The event that reports the condition. It is sent repeatedly, as on a real host.
   var event: HollowNode.Event {
     if self == .shutdown {
-      return .shutdown(NodeShutdownRequest(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
+      return .shutdown(
+        NodeShutdownRequest(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
     }
     let available = AvailableResource(available: self == .hardPressure ? 5 : 15, capacity: 100)
     return .resourcesMeasured(

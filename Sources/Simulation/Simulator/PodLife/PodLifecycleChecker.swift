@@ -110,7 +110,8 @@ struct PodLifecycleChecker {
 
   /// Checks that the control plane was notified of the pod's upcoming termination.
   func checkDisruptionAnnounced(status: CoreV1.PodStatus?) -> String? {
-    let isAnnounced = Self.isConditionTrue("DisruptionTarget", status) || status.map(Self.isTerminal) == true
+    let isAnnounced =
+      Self.isConditionTrue("DisruptionTarget", status) || status.map(Self.isTerminal) == true
     return isAnnounced ? nil : "no end is announced: \(status?.value.text() ?? "")"
   }
 
@@ -122,7 +123,8 @@ struct PodLifecycleChecker {
     if disruption == .shutdown, node.shutdownProgress != .reported { return "the shutdown goes on" }
     let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
     guard let status, !status.reason.isEmpty else { return mayEnd ? nil : "the end has no reason" }
-    let isMarked = Self.isConditionTrue("DisruptionTarget", status) || status.containerStatuses.isEmpty
+    let isMarked =
+      Self.isConditionTrue("DisruptionTarget", status) || status.containerStatuses.isEmpty
     return disruption.reasons.contains(status.reason) && isMarked
       ? nil : "it ended as \(GoStringFormatting.quoted(status.reason))"
   }

@@ -45,14 +45,18 @@ struct PodLifecycleRun {
     var configuration = HollowNode.Configuration(node: keys.node, seed: random.next())
     configuration.agent.isHollow = false
     configuration.host.delayMillisecondsMax = [0, 30, 30][random.randomBelow(3)]
-    configuration.host.failures = random.randomBool(Probability(1, in: 3)) ? Probability(1, in: 6) : .never
-    configuration.runtime.unobservedExits = random.randomBool(Probability(1, in: 3)) ? .always : .never
+    configuration.host.failures =
+      random.randomBool(Probability(1, in: 3)) ? Probability(1, in: 6) : .never
+    configuration.runtime.unobservedExits =
+      random.randomBool(Probability(1, in: 3)) ? .always : .never
     let hasExits = script.restartPolicy != "Always" && random.randomBool(Probability(1, in: 2))
     configuration.runtime.exits = hasExits ? Probability(1, in: 2) : .never
     configuration.runtime.runMillisecondsMax = 500
     configuration.agent.eviction = NodeDisruption.settings
     let disruptions = NodeDisruption.allCases
-    disruption = random.randomBool(Probability(1, in: 2)) ? disruptions[random.randomBelow(disruptions.count)] : nil
+    disruption =
+      random.randomBool(Probability(1, in: 2))
+      ? disruptions[random.randomBelow(disruptions.count)] : nil
     confirmsDrain = random.randomBool(Probability(1, in: 2))
     checker = PodLifecycleChecker(script: script, mayLoseContainers: hasExits)
     var fatalEffect: Int?
@@ -75,7 +79,8 @@ struct PodLifecycleRun {
       advanceTime(pause)
       editCounts[edit, default: 0] += 1
       if edit == .writeConfigMap {
-        store[PodScript.configMap] = Bytes(#"{"data":{"a":"\#(PodScript.configMapText(editCounts))"}}"#)
+        store[PodScript.configMap] = Bytes(
+          #"{"data":{"a":"\#(PodScript.configMapText(editCounts))"}}"#)
       } else {
         store[desired] = script.desiredPodJSON(editCounts)
       }
@@ -83,7 +88,9 @@ struct PodLifecycleRun {
     if let lifetime = script.lifetime {
       advanceTime(lifetime)
     } else {
-      waitUntilValid { $0.checker.convergenceViolation($0.node, status: $0.status, from: $0.editCounts) }
+      waitUntilValid {
+        $0.checker.convergenceViolation($0.node, status: $0.status, from: $0.editCounts)
+      }
     }
     if let disruption { disrupt(disruption) }
     if !script.isDeletedByForce {

@@ -31,27 +31,36 @@ struct PodScript {
   init(random: inout PRNG) {
     isProcess = random.randomBool(Probability(1, in: 6))
     restartPolicy = ["Always", "Always", "OnFailure", "Never"][random.randomBelow(4)]
-    initContainers = (0..<random.randomBelow(3)).map { ("init-\($0)", random.randomBool(Probability(1, in: 2))) }
+    initContainers = (0..<random.randomBelow(3)).map {
+      ("init-\($0)", random.randomBool(Probability(1, in: 2)))
+    }
     mainContainers = (0...random.randomBelow(2)).map { "main-\($0)" }
     hasHooks = random.randomBool(Probability(1, in: 2))
-    lifetime = random.randomBool(Probability(1, in: 3)) ? .milliseconds(random.randomBelow(200)) : nil
+    lifetime =
+      random.randomBool(Probability(1, in: 3)) ? .milliseconds(random.randomBelow(200)) : nil
     isDeletedByForce = random.randomBool(Probability(1, in: 3))
     let extraEdits = (0..<(isProcess ? 0 : random.randomBelow(3))).map { _ in
       Edit.allCases[random.randomBelow(Edit.allCases.count)]
     }
     for edit in [.writeConfigMap] + extraEdits {
-      edits.append((.milliseconds(random.randomBelow([10, 200, 2_000][random.randomBelow(3)])), edit))
+      edits.append(
+        (.milliseconds(random.randomBelow([10, 200, 2_000][random.randomBelow(3)])), edit))
     }
   }
 
-  static func imageName(_ editCounts: EditCounts) -> String { "web:\(editCounts[.changeImage] ?? 0)" }
-  static func memoryQuantity(_ editCounts: EditCounts) -> String { "\(64 + (editCounts[.resize] ?? 0))Mi" }
+  static func imageName(_ editCounts: EditCounts) -> String {
+    "web:\(editCounts[.changeImage] ?? 0)"
+  }
+  static func memoryQuantity(_ editCounts: EditCounts) -> String {
+    "\(64 + (editCounts[.resize] ?? 0))Mi"
+  }
   static func configMapText(_ editCounts: EditCounts) -> String {
     "text \(editCounts[.writeConfigMap] ?? 0)"
   }
 
   /// The pod as the dispatcher would write it.
-  func desiredPodJSON(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes
+  func desiredPodJSON(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false)
+    -> Bytes
   {
     var spec = CoreV1.PodSpec { $0.restartPolicy = restartPolicy }
     spec.initContainers = initContainers.map {

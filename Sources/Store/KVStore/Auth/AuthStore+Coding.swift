@@ -54,7 +54,9 @@ extension AuthStore {
     disabledRevision = try reader.readVarint()
     tokenSecret = try reader.readLengthPrefixedBytes().detached
     for _ in 0..<(try reader.readCount(itemBytesMin: 2)) {
-      let (passwordRevision, record) = (try reader.readVarint(), try reader.readLengthPrefixedBytes())
+      let (passwordRevision, record) = (
+        try reader.readVarint(), try reader.readLengthPrefixedBytes()
+      )
       do throws(ProtobufError) {
         try insert(user: record, passwordRevision: passwordRevision)
       } catch {

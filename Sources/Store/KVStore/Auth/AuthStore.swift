@@ -80,7 +80,9 @@ struct AuthStore {
   mutating func changePassword(_ request: AuthUserChangePasswordRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard var user = users[name] else { throw .userNotFound }
-    if !user.hasNoPassword { user.passwordHash = try Self.decodePasswordHash(request.hashedPassword) }
+    if !user.hasNoPassword {
+      user.passwordHash = try Self.decodePasswordHash(request.hashedPassword)
+    }
     revision += 1
     user.passwordRevision = revision
     users[name] = user

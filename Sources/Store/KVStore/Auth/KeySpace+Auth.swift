@@ -75,7 +75,9 @@ extension KeySpace {
     _ access: KeyAccessMode, _ range: KeyRange, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.covers(range, access) { return }
-    if access == .read && range.isSingle && !existingGrantKeys(range.start, permissions).isEmpty { return }
+    if access == .read && range.isSingle && !existingGrantKeys(range.start, permissions).isEmpty {
+      return
+    }
     throw .permissionDenied
   }
 

@@ -42,10 +42,12 @@ extension KeySpace {
     case .deleteUser: try editAuthStore(change) { try $0.deleteUser($1 as AuthUserDeleteRequest) }
     case .changePassword: try editAuthStore(change) { try $0.changePassword($1) }
     case .grantRole: try editAuthStore(change) { try $0.grantRole($1 as AuthUserGrantRoleRequest) }
-    case .revokeRole: try editAuthStore(change) { try $0.revokeRole($1 as AuthUserRevokeRoleRequest) }
+    case .revokeRole:
+      try editAuthStore(change) { try $0.revokeRole($1 as AuthUserRevokeRoleRequest) }
     case .addRole: try editAuthStore(change) { try $0.addRole($1 as AuthRoleAddRequest) }
     case .deleteRole: try editAuthStore(change) { try $0.deleteRole($1 as AuthRoleDeleteRequest) }
-    case .grantPermission: try editAuthStore(change) { try $0.grantPermission($1 as AuthRoleGrantPermissionRequest) }
+    case .grantPermission:
+      try editAuthStore(change) { try $0.grantPermission($1 as AuthRoleGrantPermissionRequest) }
     case .revokePermission:
       try editAuthStore(change) { try $0.revokePermission($1 as AuthRoleRevokePermissionRequest) }
     }

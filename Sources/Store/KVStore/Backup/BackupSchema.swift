@@ -72,7 +72,8 @@ enum BackupSchema {
 
   static func entry(of record: LogRecord) -> BoltEntry {
     defer { record.verifyBody() }
-    return BoltEntry(key: revisionKey(of: record), value: record.memory.bytes(valueRange(of: record)))
+    return BoltEntry(
+      key: revisionKey(of: record), value: record.memory.bytes(valueRange(of: record)))
   }
 
   static func entry(of lease: KeySpaceManifest.LeaseRecord) -> BoltEntry {
@@ -113,7 +114,9 @@ enum BackupSchema {
   /// configuration.
   static func metaEntries(compacted: Int64) -> [BoltEntry] {
     let one = Bytes([0, 0, 0, 0, 0, 0, 0, 1])
-    let compactionEntries = compactions.map { BoltEntry(key: $0, value: revisionKey(main: compacted)) }
+    let compactionEntries = compactions.map {
+      BoltEntry(key: $0, value: revisionKey(main: compacted))
+    }
     return [
       BoltEntry(key: "confState", value: #"{"voters":[1],"auto_leave":false}"#),
       BoltEntry(key: "consistent_index", value: one),

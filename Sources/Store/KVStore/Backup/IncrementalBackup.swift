@@ -61,14 +61,16 @@ public struct IncrementalBackup {
     let bump = BoltEntry(key: BackupSchema.revisionKey(main: space.revision), value: Bytes())
     parts = [
       BucketSection(bucket: "alarm"),
-      BucketSection(bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
+      BucketSection(
+        bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
       BucketSection(bucket: BackupSchema.userRoles, content: .entries(userRoles)),
       BucketSection(bucket: BackupSchema.users, content: .entries(users)),
       BucketSection(bucket: "cluster"),
       BucketSection(bucket: BackupSchema.keelson, content: .entries(keelsonEntries)),
       BucketSection(bucket: BackupSchema.keelson, content: .writers),
       BucketSection(bucket: BackupSchema.keys, content: .records),
-      BucketSection(bucket: BackupSchema.keys, content: .entries(newest < space.revision ? [bump] : [])),
+      BucketSection(
+        bucket: BackupSchema.keys, content: .entries(newest < space.revision ? [bump] : [])),
       BucketSection(bucket: BackupSchema.leases, content: .entries(leases)),
       BucketSection(bucket: "members"), BucketSection(bucket: "members_removed"),
       BucketSection(

@@ -32,7 +32,9 @@ extension BoltReader {
 
   /// Calls `body` for each entry. Any error other than a `BackupError` is reported as a damaged
   /// bucket.
-  fileprivate func forEachEntry(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void) throws(BackupError) {
+  fileprivate func forEachEntry(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void)
+    throws(BackupError)
+  {
     do {
       var cursor = try entries(of: bucket)
       while let entry = try cursor.next() { try body(entry) }
@@ -59,7 +61,9 @@ extension AuthStore {
     }
     // The backup does not record when a password was set, so all older tokens must be invalid.
     let restored = revision
-    try backup.forEachEntry(BackupSchema.users) { try insert(user: $0.value, passwordRevision: restored) }
+    try backup.forEachEntry(BackupSchema.users) {
+      try insert(user: $0.value, passwordRevision: restored)
+    }
     try backup.forEachEntry(BackupSchema.userRoles) { try insert(role: $0.value) }
     if !users.isEmpty || !roles.isEmpty { revision = max(revision, 2) }
   }
@@ -81,12 +85,15 @@ extension KeySpace {
     guard backup.bucketNames.contains(BackupSchema.keys) else { throw .noKeys }
     var space = KeySpace(configuration: configuration)
     var writers = Deque<RevisionAuthor>()
-    try backup.forEachEntry(BackupSchema.keelson) { try space.restore(keelsonEntry: $0, into: &writers) }
+    try backup.forEachEntry(BackupSchema.keelson) {
+      try space.restore(keelsonEntry: $0, into: &writers)
+    }
     try backup.forEachEntry(BackupSchema.leases) { try space.restore(lease: $0) }
     space.auth = try AuthStore(from: backup)
     var last = (main: Int64(1), sub: Int.max)
     try backup.forEachEntry(BackupSchema.keys) { entry in
-      guard let position = BackupSchema.parseRevisionKey(entry.key), last < (position.main, position.sub)
+      guard let position = BackupSchema.parseRevisionKey(entry.key),
+        last < (position.main, position.sub)
       else {
         throw BackupError.damaged(bucket: BackupSchema.keys.text)
       }
@@ -94,7 +101,8 @@ extension KeySpace {
       // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
       if entry.value.isEmpty { return }
       while let first = writers.first, first.revision < position.main { _ = writers.popFirst() }
-      let writer = writers.first.flatMap { $0.revision == position.main ? $0 : nil } ?? RevisionAuthor()
+      let writer =
+        writers.first.flatMap { $0.revision == position.main ? $0 : nil } ?? RevisionAuthor()
       try space.restoreKeyValue(KeyValue(decoding: entry.value), at: position, by: writer)
     }
     try backup.forEachEntry(BackupSchema.meta) { entry in
@@ -107,7 +115,9 @@ extension KeySpace {
     return space
   }
 
-  private mutating func restore(keelsonEntry entry: BoltEntry, into writers: inout Deque<RevisionAuthor>)
+  private mutating func restore(
+    keelsonEntry entry: BoltEntry, into writers: inout Deque<RevisionAuthor>
+  )
     throws
   {
     var reader = KVFormatReader(entry.value)
@@ -138,7 +148,8 @@ extension KeySpace {
   }
 
   private mutating func restoreKeyValue(
-    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), by writer: RevisionAuthor
+    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool),
+    by writer: RevisionAuthor
   ) throws(BackupError) {
     let validRange = 1...position.main
     let isPut =

@@ -25,7 +25,8 @@ public struct BoltReader {
     let offsets = [0] + Self.pageSizes
     let metas = offsets.compactMap { MetaPage(source(UInt64($0), MetaPage.bytes), at: $0) }
     guard let meta = metas.max(by: { $0.transaction < $1.transaction }) else { throw .notBolt }
-    pages = BoltPageReader(source: source, bytes: meta.pageBytes, count: size / UInt64(meta.pageBytes))
+    pages = BoltPageReader(
+      source: source, bytes: meta.pageBytes, count: size / UInt64(meta.pageBytes))
     var root = BoltCursor(pages, root: try pages.readNode(meta.root))
     while let bucket = try root.next() { buckets.append(bucket) }
   }
@@ -137,7 +138,9 @@ private struct BoltNode {
     }
   }
 
-  func childPageID(_ element: Int) -> UInt64 { bytes.number(at: Self.offset(of: element) + 8, width: 8) }
+  func childPageID(_ element: Int) -> UInt64 {
+    bytes.number(at: Self.offset(of: element) + 8, width: 8)
+  }
 
   func entry(_ element: Int) throws(BoltError) -> BoltEntry {
     let offset = Self.offset(of: element)

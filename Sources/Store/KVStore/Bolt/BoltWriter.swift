@@ -1,6 +1,6 @@
 public import Base
 
-/// Writes a bbolt file sequentially, following a `BoltPlan`:
+/// Writes a bbolt file sequentially, following a `BoltLayoutPlan`:
 ///
 ///     meta, meta, free list | the leaves of all buckets | their branches, the root bucket
 ///       start               | add, add, ...             | finish
@@ -31,7 +31,8 @@ public struct BoltWriter: Sendable {
     var rest = children[...]
     var buckets: [BoltEntry] = []
     for (name, leafCount) in plan.buckets {
-      buckets.append(BoltEntry(key: name, value: addBucketBranches(over: Array(rest.prefix(leafCount)))))
+      buckets.append(
+        BoltEntry(key: name, value: addBucketBranches(over: Array(rest.prefix(leafCount)))))
       rest = rest.dropFirst(leafCount)
     }
     rootPage = pageCount
@@ -62,7 +63,8 @@ public struct BoltWriter: Sendable {
     pendingEntries.append(entry)
     guard pendingEntries.count == leaves[leavesWritten].count else { return }
     let span = Self.writeLeaf(pendingEntries, flags: 0, at: nextLeafPage, into: &buffer)
-    precondition(span == BoltPage.pageCount(of: leaves[leavesWritten].bytes), "a leaf is as planned")
+    precondition(
+      span == BoltPage.pageCount(of: leaves[leavesWritten].bytes), "a leaf is as planned")
     nextLeafPage += span
     leavesWritten += 1
     pendingEntries.removeAll(keepingCapacity: true)

@@ -142,7 +142,8 @@ struct KeySpaceManifest {
         throw .outOfRange(member.value, offset: reader.offset)
       }
       attributes.append(
-        KeySpace.MemberAttributes(member: member, record: try reader.readLengthPrefixedBytes().detached))
+        KeySpace.MemberAttributes(
+          member: member, record: try reader.readLengthPrefixedBytes().detached))
     }
     for _ in 0..<(try reader.readCount(itemBytesMin: 6)) {
       segments.append(
@@ -154,12 +155,16 @@ struct KeySpaceManifest {
     tail = try reader.readLengthPrefixedBytes()
     let hasMemberList = version >= 3 ? try reader.readUInt8() != 0 : version == 2
     if hasMemberList { try readMemberList(&reader) }
-    for _ in segments { holes.append(version >= 3 ? try KeySpaceManifest.readHoleOffsets(&reader) : []) }
+    for _ in segments {
+      holes.append(version >= 3 ? try KeySpaceManifest.readHoleOffsets(&reader) : [])
+    }
     if version >= 4 { auth = try AuthStore(from: &reader) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
 
-  private static func readHoleOffsets(_ reader: inout KVFormatReader) throws(KVFormatError) -> [UInt32] {
+  private static func readHoleOffsets(_ reader: inout KVFormatReader) throws(KVFormatError)
+    -> [UInt32]
+  {
     var offsets: [UInt32] = []
     for _ in 0..<(try reader.readCount(itemBytesMin: 1)) {
       let (distance, last) = (try reader.readVarint(), offsets.last ?? 0)

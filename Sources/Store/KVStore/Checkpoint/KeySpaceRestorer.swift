@@ -42,9 +42,9 @@ public struct KeySpaceRestorer: ~Copyable {
     }
   }
 
-  /// Makes the new key space use the `DamageFlag` of the one that it replaces, because reads in
-  /// progress still refer to the old segments. Call this before adding any segment, because a
-  /// mapped segment keeps the flag that it was added with.
+  /// Makes the new key space use the `SegmentDamageReport` of the one that it replaces, because
+  /// reads in progress still refer to the old segments. Call this before adding any segment,
+  /// because a mapped segment keeps the flag that it was added with.
   public mutating func shareDamageReports(with replaced: borrowing KeySpace) {
     precondition(added == 0, "no segment has been added")
     space.log.damage = replaced.log.damage
@@ -126,7 +126,8 @@ public struct KeySpaceRestorer: ~Copyable {
     var offset = LogSegment.headerBytes
     while offset < memory.count {
       let record = LogRecord(memory: memory, offset: offset)
-      guard record.isWellFormed, let fields = record.fields, isValidNextRecord(record, fields) else {
+      guard record.isWellFormed, let fields = record.fields, isValidNextRecord(record, fields)
+      else {
         throw .inconsistentRecord(offset: offset)
       }
       (lastOrdinal, lastRevision) = (record.ordinal, record.main)

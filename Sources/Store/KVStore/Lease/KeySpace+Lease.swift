@@ -94,7 +94,9 @@ extension KeySpace {
   ) throws(KVError) {
     let permissions = try permissions(identity)
     let lease = lessor[request.id]
-    if request.keys, let lease, let permissions { try checkAccessToKeys(of: lease, .read, permissions) }
+    if request.keys, let lease, let permissions {
+      try checkAccessToKeys(of: lease, .read, permissions)
+    }
     writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       writer.write(request.id, field: 2)

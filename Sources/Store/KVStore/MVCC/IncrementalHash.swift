@@ -82,7 +82,8 @@ extension KeySpace {
     _ request: HashKVRequest, identity: ClientIdentity?
   ) throws(KVError) -> IncrementalHash {
     try authorize(.rootUserOrCertificate, identity)
-    return IncrementalHash(self, through: try resolveHashRevision(request.revision), nonKeyState: nil)
+    return IncrementalHash(
+      self, through: try resolveHashRevision(request.revision), nonKeyState: nil)
   }
 
   /// Starts `HashKV` for a comparison between members. Returns nil if the revision is not stored.

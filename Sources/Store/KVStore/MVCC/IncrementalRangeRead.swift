@@ -5,7 +5,7 @@ import Protobuf
 /// A range that is read incrementally, entirely at the revision at which it started.
 ///
 /// While it is open, compaction does not remove its unread records. End it by reading to the end or
-/// with `abandonRange`.
+/// with `cancelRangeRead`.
 public struct IncrementalRangeRead {
   let request: RangeRequest
   let range: KeyRange
@@ -33,7 +33,7 @@ extension KeySpace {
     return min(request.readLimit, countKeys(range, at: revision, current: revision))
   }
 
-  /// Starts reading a range that `RequestCheck.range` has validated. Single-key and count-only
+  /// Starts reading a range that `RequestValidator.range` has validated. Single-key and count-only
   /// requests use `range` instead.
   public mutating func startRangeRead(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader
@@ -42,7 +42,9 @@ extension KeySpace {
     if let permissions = try permissions(identity) { try checkPermission(request, permissions) }
     let readRevision = try resolveReadRevision(request, current: revision)
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd).detached
-    var (head, response) = (ResponseWriter(header), IncrementalRangeResponse(isKeysOnly: request.keysOnly))
+    var (head, response) = (
+      ResponseWriter(header), IncrementalRangeResponse(isKeysOnly: request.keysOnly)
+    )
     head.writeHeader(revision)
     response.head = head.buffer.take()
     pinnedRevisions.append(readRevision)

@@ -70,8 +70,9 @@ extension KeySpace {
   /// Whether a compaction still has memory to reclaim.
   public var hasPendingCompaction: Bool { compaction != nil }
 
-  /// Whether `compactSlice` can make progress now. It waits until `pumpWatches` has sent the
-  /// affected events to synced watches, and until range reads at older revisions have finished.
+  /// Whether `advanceCompaction` can make progress now. It waits until `deliverWatchEvents` has
+  /// sent the affected events to synced watches, and until range reads at older revisions have
+  /// finished.
   public var isCompacting: Bool {
     guard let compaction else { return false }
     let areWatchersNotified = hub.position >= compaction.target || hub.count == 0
@@ -173,7 +174,9 @@ extension KeySpace {
     log.replaceSegments((isAfterSmall ? position - 1 : position)..<position + 1, by: copy)
   }
 
-  private mutating func removeCompactedKeysFromIndex(_ progress: inout CompactionProgress, _ budget: inout Int) {
+  private mutating func removeCompactedKeysFromIndex(
+    _ progress: inout CompactionProgress, _ budget: inout Int
+  ) {
     guard var cleanup = progress.cleanup else { return }
     while budget > 0, cleanup.done < cleanup.records.count {
       let record = cleanup.records[cleanup.done].verified

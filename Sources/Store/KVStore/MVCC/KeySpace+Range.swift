@@ -99,7 +99,8 @@ extension KeySpace {
 
   /// Returns the number of keys at `revision` minus the current number, by scanning the later
   /// changes.
-  private func keyCountDifference(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int {
+  private func keyCountDifference(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int
+  {
     var change = 0
     guard var location = log.locate(atOrAfter: since) else { return 0 }
     while location.segment < log.segments.count {

@@ -99,7 +99,9 @@ extension KeySpace {
   }
 
   /// Runs a read-only Txn.
-  func executeReadOnlyTransaction(_ path: TransactionBranches, _ writer: inout ResponseWriter, isNested: Bool = false) {
+  func executeReadOnlyTransaction(
+    _ path: TransactionBranches, _ writer: inout ResponseWriter, isNested: Bool = false
+  ) {
     writer.writeHeader(revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()

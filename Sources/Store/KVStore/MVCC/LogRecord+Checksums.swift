@@ -22,8 +22,8 @@ final class MappedSegmentSource {
 
 /// Verification of records that are read from mapped files.
 ///
-/// A mismatch sets the `DamageFlag` instead of throwing: a write cannot fail halfway on one member,
-/// so the member has to discard the key space and its pending output in any case.
+/// A mismatch sets the `SegmentDamageReport` instead of throwing: a write cannot fail halfway on
+/// one member, so the member has to discard the key space and its pending output in any case.
 extension LogRecord {
   /// The checksums of one record. They are kept in memory and are not part of the file format.
   struct Checksums {

@@ -212,7 +212,8 @@ struct RevisionLog: ~Copyable {
     precondition(segments[tail].isEmpty, "sealed segments come before the tail")
     var segment = segment
     if segment.memory.file != nil {
-      segment.switchToMappedFile(to: segment.memory, source: MappedSegmentSource(id, reportingTo: damage))
+      segment.switchToMappedFile(
+        to: segment.memory, source: MappedSegmentSource(id, reportingTo: damage))
     }
     segments.insert(segment, at: tail)
     segmentIDs.append(id)

@@ -18,7 +18,8 @@ extension KeySpace {
 
   /// Serves one batch for a stream's oldest unsynced watcher.
   mutating func serveOldestUnsyncedWatcher(
-    _ stream: UInt64, _ budget: inout WatchDeliveryBudget, _ now: Instant, _ writer: WatchResponseWriter,
+    _ stream: UInt64, _ budget: inout WatchDeliveryBudget, _ now: Instant,
+    _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
     hub.streams[stream]?.isQueued = false
@@ -46,12 +47,17 @@ extension KeySpace {
       advanceOtherUnsyncedWatchers(
         through: watcher.nextRevision...end, &budget, now, writer, &output, startingWith: stream)
     }
-    if end == hub.position { hub.markSynced(slot) } else { hub.streams[stream]?.unsynced.append(slot) }
+    if end == hub.position {
+      hub.markSynced(slot)
+    } else {
+      hub.streams[stream]?.unsynced.append(slot)
+    }
   }
 
   /// Reads an unsynced watcher's next events from the log. Returns the last revision read.
   private func readUnsyncedEvents(
-    _ watcher: Watcher, _ pass: inout WatchRecordBatch, _ events: inout [Range<Int>], _ scanned: inout Int
+    _ watcher: Watcher, _ pass: inout WatchRecordBatch, _ events: inout [Range<Int>],
+    _ scanned: inout Int
   ) -> Int64 {
     var through = watcher.nextRevision - 1
     let first = log.ordinal(atOrAfterRevision: watcher.nextRevision)
@@ -94,7 +100,8 @@ extension KeySpace {
     where records.count < Self.sharedScanEventsMax {
       let watcher = hub.watchers[slot]
       if !records.isEmpty {
-        guard budget.bytes > 0, let events = encodeEvents(records, for: watcher, &pass, &budget) else {
+        guard budget.bytes > 0, let events = encodeEvents(records, for: watcher, &pass, &budget)
+        else {
           continue
         }
         writer.writeEvents(
@@ -148,7 +155,8 @@ extension KeySpace {
 
   /// Returns a watcher's encoded events, or nil if they are too large for one response.
   private func encodeEvents(
-    _ records: [Int], for watcher: Watcher, _ pass: inout WatchRecordBatch, _ budget: inout WatchDeliveryBudget
+    _ records: [Int], for watcher: Watcher, _ pass: inout WatchRecordBatch,
+    _ budget: inout WatchDeliveryBudget
   ) -> [Range<Int>]? {
     var events: [Range<Int>] = []
     var bytes = 0

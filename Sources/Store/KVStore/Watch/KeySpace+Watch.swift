@@ -43,8 +43,8 @@ extension KeySpace {
     hub.cancellations.removeAll { $0.stream == stream }
   }
 
-  /// Pauses or resumes a stream. `pumpWatches` skips a congested stream, and its watches later
-  /// resume where they stopped.
+  /// Pauses or resumes a stream. `deliverWatchEvents` skips a congested stream, and its watches
+  /// later resume where they stopped.
   public mutating func setCongested(stream: UInt64, _ isCongested: Bool) {
     guard hub.streams[stream] != nil else { return }
     hub.streams[stream]?.isCongested = isCongested
@@ -112,7 +112,11 @@ extension KeySpace {
         nextRevision: request.startRevision == 0 ? revision + 1 : request.startRevision,
         grants: grants,
         lastSent: now))
-    if hub.watchers[slot].nextRevision > hub.position { hub.markSynced(slot) } else { hub.enqueueUnsyncedWatcher(slot) }
+    if hub.watchers[slot].nextRevision > hub.position {
+      hub.markSynced(slot)
+    } else {
+      hub.enqueueUnsyncedWatcher(slot)
+    }
   }
 
   /// Returns the client's chosen ID, or nil if it is in use. If the client chose none, returns the

@@ -116,6 +116,7 @@ struct WatchResponseWriter {
     output.buffer.write(message: header, field: 1)
     if id != 0 { output.buffer.write(varint: UInt64(bitPattern: id), field: 2) }
     body(&output.buffer)
-    output.items.append(WatchOutput.EncodedResponse(stream: stream, bytes: start..<output.buffer.count))
+    output.items.append(
+      WatchOutput.EncodedResponse(stream: stream, bytes: start..<output.buffer.count))
   }
 }

@@ -57,7 +57,9 @@ extension CommandSession {
     _ request: Request
   ) async throws(CommandFailure) -> Request.Response {
     try rejectTableFormat()
-    return try await withClient { (client) async throws(StoreError) in try await client.sendAuthRequest(request) }
+    return try await withClient { (client) async throws(StoreError) in
+      try await client.sendAuthRequest(request)
+    }
   }
 }
 

@@ -38,7 +38,8 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "role list command requires no arguments")
     let response = try await session.send(AuthRoleListRequest())
-    var output = FormattedResponse(response, response.header, response.roles.joined(separator: "\n"))
+    var output = FormattedResponse(
+      response, response.header, response.roles.joined(separator: "\n"))
     output.add("Roles", names: response.roles)
     try session.show(output)
   }
@@ -124,7 +125,8 @@ extension CommandSession {
     for permission in response.perm {
       // etcdctl prints two spaces before the type.
       output.fields += [
-        ("PermType", " " + permission.permType.goText), ("Key", GoStringFormatting.quoted(permission.key)),
+        ("PermType", " " + permission.permType.goText),
+        ("Key", GoStringFormatting.quoted(permission.key)),
         ("RangeEnd", GoStringFormatting.quoted(permission.rangeEnd)),
       ]
     }

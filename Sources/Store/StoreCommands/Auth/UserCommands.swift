@@ -68,7 +68,8 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "user list command requires no arguments")
     let response = try await session.send(AuthUserListRequest())
-    var output = FormattedResponse(response, response.header, response.users.joined(separator: "\n"))
+    var output = FormattedResponse(
+      response, response.header, response.users.joined(separator: "\n"))
     output.add("Users", names: response.users)
     try session.show(output)
   }

@@ -31,7 +31,9 @@ extension StoreCommand {
       prefix: try keyPrefix(values), clientCount: clientCounts[size],
       putCount: Int(rate * (duration / .seconds(1))), keyBytes: 256, valueBytes: 1_024,
       duration: duration)
-    let result = try await session.withLoadClients(load, values) { clients in await load.run(on: clients) }
+    let result = try await session.withLoadClients(load, values) { clients in
+      await load.run(on: clients)
+    }
     let (lines, hasPassed) = result.report(expectedRate: rate)
     session.console.write(Bytes(lines.map { $0 + "\n" }.joined()))
     if !hasPassed { throw CommandFailure(.error, "") }

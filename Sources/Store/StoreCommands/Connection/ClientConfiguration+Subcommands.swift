@@ -105,7 +105,9 @@ extension ClientConfiguration {
     }
   }
 
-  private static func parseByteLimit(_ flag: String, _ values: FlagValues) throws(CommandFailure) -> Int? {
+  private static func parseByteLimit(_ flag: String, _ values: FlagValues) throws(CommandFailure)
+    -> Int?
+  {
     let bytes = values.integer(flag)
     guard bytes >= 0 else { throw CommandFailure(.badArguments, "--\(flag) must not be negative") }
     return bytes == 0 ? nil : Int(min(bytes, Int64(Int32.max)))

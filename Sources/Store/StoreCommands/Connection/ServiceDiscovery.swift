@@ -33,7 +33,9 @@ struct ServiceDiscovery {
     let servers = resolver.servers.compactMap { SocketHost($0) }
     var endpoints: [String] = []
     for (scheme, name) in services {
-      for (target, port) in try Self.lookUpSRVRecords(name, at: servers.isEmpty ? [.loopbackV4] : servers) {
+      for (target, port) in try Self.lookUpSRVRecords(
+        name, at: servers.isEmpty ? [.loopbackV4] : servers)
+      {
         let endpoint = "\(scheme)://\(target.labels.joined(separator: ".")):\(port)"
         // DNS is not authenticated, so a TLS endpoint is considered secure only if its name is in
         // the given domain.

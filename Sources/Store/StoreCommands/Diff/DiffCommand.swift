@@ -35,7 +35,7 @@ extension StoreCommand {
 }
 
 extension StoreClient {
-  /// Returns the `ReconcilerKeys` of the reconciler that maps `desired` to `actual`, or nil if
+  /// Returns the `ReconcilerPrefixes` of the reconciler that maps `desired` to `actual`, or nil if
   /// there is none or the client may not read its state.
   fileprivate func findReconciler(desired: Bytes, actual: Bytes) async throws(StoreError)
     -> ReconcilerPrefixes?
@@ -102,7 +102,8 @@ private struct DiffSession {
   }
 
   /// Reads all prefixes in pages, at the revision of the first response.
-  private func readAllPrefixes() async throws(StoreError) -> (entries: [KeyValue], revision: Int64) {
+  private func readAllPrefixes() async throws(StoreError) -> (entries: [KeyValue], revision: Int64)
+  {
     var entries: [KeyValue] = []
     var revision: Int64 = 0
     for prefix in state.target.prefixes {

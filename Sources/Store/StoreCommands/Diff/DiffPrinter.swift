@@ -66,7 +66,9 @@ struct DiffPrinter {
     let others = rows.filter { $0.kind != .pod && $0.kind != .node }
       .map { [$0.kind.rawValue, $0.name] + $0.stateCells }
     var sections = [(["POD", "UID"], pods), (["KIND", "NAME"], others)]
-      .filter { !$0.1.isEmpty }.map { TextTable.plain.text(escapingControlCharacters([$0 + stateHeader] + $1)) }
+      .filter { !$0.1.isEmpty }.map {
+        TextTable.plain.text(escapingControlCharacters([$0 + stateHeader] + $1))
+      }
     if sections.isEmpty {
       return "node \(name.printable): no desired state and no reported state\n"
     }

@@ -21,7 +21,8 @@ struct NodeDiff {
       kind: .node, id: "", name: name, desired: "heartbeat",
       actual: hasHeartbeat ? "heartbeat" : nil, difference: hasHeartbeat ? "" : "no heartbeat")
     var rows =
-      desiredAndActualPairs("pods/").map(Self.makePodRow) + desiredAndActualPairs("volumes/").map(Self.makeVolumeRow) + ingresses + otherKeys
+      desiredAndActualPairs("pods/").map(Self.makePodRow)
+      + desiredAndActualPairs("volumes/").map(Self.makeVolumeRow) + ingresses + otherKeys
     for index in rows.indices where rows[index].actual != nil {
       // Ingress reports come from the proxy, so its own leased key shows whether they are stale.
       // Other reports depend on the node's heartbeat.
@@ -67,7 +68,9 @@ struct NodeDiff {
 
   /// Returns the row for a desired value and its report, with the checks that are common to all
   /// kinds. `observedRevision` is the revision of the desired value that the report refers to.
-  private static func makeRow(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?) -> DiffRow {
+  private static func makeRow(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?)
+    -> DiffRow
+  {
     var row = DiffRow(kind: kind, id: pair.id, name: pair.id.text)
     row.details["desired"] = pair.desired?.json ?? .null
     row.details["actual"] = pair.actual?.json ?? .null
@@ -84,7 +87,9 @@ struct NodeDiff {
     return row
   }
 
-  private static func summary(_ document: JSONDocument?, _ describe: (JSONValue) -> String) -> String? {
+  private static func summary(_ document: JSONDocument?, _ describe: (JSONValue) -> String)
+    -> String?
+  {
     document.map { $0.json.map(describe) ?? "not JSON" }
   }
 

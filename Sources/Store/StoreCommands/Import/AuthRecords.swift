@@ -34,7 +34,9 @@ struct AuthRecords {
     return records
   }
 
-  private static func createUnlinkedFile(in directory: String) throws(CommandFailure) -> FileDescriptor {
+  private static func createUnlinkedFile(in directory: String) throws(CommandFailure)
+    -> FileDescriptor
+  {
     let path = "\(directory)/keelson-import-\(Machine.randomUInt64())"
     do {
       let file = try Files.open(path, [.read, .write, .create, .exclusive])
@@ -97,7 +99,9 @@ struct AuthRecords {
 
   /// Whether `source` still has these records. Always false for etcd 3.4, which has no AuthStatus.
   func areCurrent(in source: ImportStoreClient) async -> Bool {
-    guard let status = try? await source.client.sendAuthRequest(AuthStatusRequest()) else { return false }
+    guard let status = try? await source.client.sendAuthRequest(AuthStatusRequest()) else {
+      return false
+    }
     return status.authRevision == revision && status.enabled == isEnabled
   }
 

@@ -32,7 +32,8 @@ extension StoreCommand {
           : importHint(for: error)
       }
       var storeImport = StoreImport(
-        source: source, target: ImportStoreClient("the store", try session.makeClient(), hint: importHint),
+        source: source,
+        target: ImportStoreClient("the store", try session.makeClient(), hint: importHint),
         console: session.console
       ) { () async throws(CommandFailure) in
         try await AuthRecords.read(from: source, etcd, session)

@@ -128,7 +128,10 @@ private final class StoreMirror {
   private let source: ImportStoreClient
   private let destination: ImportStoreClient
 
-  init(_ plan: MirrorTransactionBuilder, from source: ImportStoreClient, to destination: ImportStoreClient) {
+  init(
+    _ plan: MirrorTransactionBuilder, from source: ImportStoreClient,
+    to destination: ImportStoreClient
+  ) {
     (self.plan, self.source, self.destination) = (plan, source, destination)
   }
 

@@ -93,7 +93,8 @@ struct StoreImport {
     printLine("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
     for name in existing {
       printLine(
-        "The user \(GoStringFormatting.quoted(name)) already existed in the store and keeps its password.")
+        "The user \(GoStringFormatting.quoted(name)) already existed in the store and keeps its password."
+      )
     }
   }
 
@@ -159,7 +160,9 @@ struct StoreImport {
       case .tick:
         guard isCutOverRequested else { continue }
         (idleTicks, waitedTicks) = (idleTicks + 1, waitedTicks + 1)
-        if idleTicks >= Self.requiredIdleTicks, try await source.latestRevision() <= revision { return }
+        if idleTicks >= Self.requiredIdleTicks, try await source.latestRevision() <= revision {
+          return
+        }
         if waitedTicks == 3 * Self.requiredIdleTicks {
           printLine("Waiting: a client is still writing \(lastKey) to etcd.")
         }
@@ -172,7 +175,8 @@ struct StoreImport {
     _ console: CommandConsole?
   ) async {
     let request = WatchCreateRequest(
-      key: ImportStoreClient.zeroKey, rangeEnd: ImportStoreClient.zeroKey, startRevision: revision + 1)
+      key: ImportStoreClient.zeroKey, rangeEnd: ImportStoreClient.zeroKey,
+      startRevision: revision + 1)
     await withTaskGroup { group in
       group.addTask {
         do throws(StoreError) {

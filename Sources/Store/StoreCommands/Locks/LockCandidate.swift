@@ -42,7 +42,8 @@ package struct LockCandidate: Sendable {
     (older.sortTarget, older.sortOrder) = (.create, .descend)
     while true {
       let response = try await retryingWhileUnavailable { () async throws(StoreError) in
-        try await client.txn(TxnRequest(success: [rangeOperation(RangeRequest(key: key)), rangeOperation(older)]))
+        try await client.txn(
+          TxnRequest(success: [rangeOperation(RangeRequest(key: key)), rangeOperation(older)]))
       }
       guard var own = response.rangeResponse(at: 0), own.kvs.first?.createRevision == created,
         let others = response.rangeResponse(at: 1)
@@ -107,7 +108,9 @@ package struct LockCandidate: Sendable {
     }
   }
 
-  private func rangeOperation(_ request: RangeRequest) -> RequestOp { RequestOp(request: .range(request)) }
+  private func rangeOperation(_ request: RangeRequest) -> RequestOp {
+    RequestOp(request: .range(request))
+  }
 }
 
 extension TxnResponse {

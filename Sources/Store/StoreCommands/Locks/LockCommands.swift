@@ -35,7 +35,8 @@ extension StoreCommand {
     case (1, true): try await session.observeElection(values.operands[0])
     case (2, false):
       try await LockHolder(
-        session: session, name: values.operands[0], value: ArgumentEncoding.decode(values.operands[1]),
+        session: session, name: values.operands[0],
+        value: ArgumentEncoding.decode(values.operands[1]),
         ttlSeconds: ttl(values), program: [], lossMessage: "elect: session expired"
       ).run()
     case (1, false): throw CommandFailure(.badArguments, "no proposal argument but -l not set")

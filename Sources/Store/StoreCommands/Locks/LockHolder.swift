@@ -60,7 +60,9 @@ struct LockHolder {
     try await release(candidate, after: failure)
   }
 
-  private static func keepLeaseAlive(_ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation)
+  private static func keepLeaseAlive(
+    _ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation
+  )
     async
   {
     do throws(StoreError) {
@@ -126,7 +128,9 @@ struct LockHolder {
     _ held: RangeResponse, _ sink: AsyncStream<Input>.Continuation
   ) throws(CommandFailure) -> Process {
     var environment = session.console.environment
-    guard let path = Process.findExecutable(program[0], path: environment["PATH"] ?? "/usr/bin:/bin") else {
+    guard
+      let path = Process.findExecutable(program[0], path: environment["PATH"] ?? "/usr/bin:/bin")
+    else {
       throw CommandFailure(.error, "exec: \"\(program[0])\": executable file not found in $PATH")
     }
     environment["ETCD_LOCK_KEY"] = held.kvs.first?.key.text

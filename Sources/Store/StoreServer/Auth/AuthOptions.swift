@@ -78,7 +78,8 @@ struct AuthOptions: Equatable, Sendable {
           + SignatureAlgorithm.names.joined(separator: ", "))
     }
     guard let lifetime = Duration(goText: options["ttl"] ?? "5m"), lifetime >= .seconds(1) else {
-      throw Self.invalidAuthTokenError("the JWT option ttl must be a duration of at least 1s, such as ttl=5m")
+      throw Self.invalidAuthTokenError(
+        "the JWT option ttl must be a duration of at least 1s, such as ttl=5m")
     }
     tokenLifetime = lifetime
     key = try Self.readKey(algorithm, options)

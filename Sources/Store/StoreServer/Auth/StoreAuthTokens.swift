@@ -68,13 +68,16 @@ struct StoreAuthTokens {
   }
 
   private func verify(_ token: Bytes, secret: Bytes, at now: WallTime) -> VerifiedToken? {
-    guard let text = signingKey(secret)?.verifiedClaims(of: token), let claims = try? JSONValue(parsing: text),
-      let name = claims["username"]?.string, let revision = claims["revision"].flatMap(Self.doubleValue),
+    guard let text = signingKey(secret)?.verifiedClaims(of: token),
+      let claims = try? JSONValue(parsing: text),
+      let name = claims["username"]?.string,
+      let revision = claims["revision"].flatMap(Self.doubleValue),
       revision >= 1
     else { return nil }
     // Like etcd, accept an externally issued token without an `exp` claim.
     guard let expiry = claims["exp"].map(Self.doubleValue) ?? .infinity,
-      let start = claims["nbf"].map(Self.doubleValue) ?? 0, start * 1_000 <= Double(now.milliseconds)
+      let start = claims["nbf"].map(Self.doubleValue) ?? 0,
+      start * 1_000 <= Double(now.milliseconds)
     else { return nil }
     return VerifiedToken(
       user: .token(name: Bytes(name), revision: UInt64(min(revision, 0x1p62))),

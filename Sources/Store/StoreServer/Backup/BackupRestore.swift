@@ -157,7 +157,8 @@ public struct BackupRestore {
   private func readCertificateRoles() throws(RestoreError) -> CertificateRoles? {
     let path = values.text("certificate-roles")
     if path == "none" { return nil }
-    return try wrappingStartError { () throws(StartError) in try StoreProcess.readCertificateRoles(path).roles
+    return try wrappingStartError { () throws(StartError) in
+      try StoreProcess.readCertificateRoles(path).roles
     }
   }
 
@@ -187,7 +188,8 @@ public struct BackupRestore {
   }
 
   private func replaceDirectory(
-    by state: consuming KeySpace, _ clusterIdentity: ClusterIdentity, _ encryption: EncryptionAtRest,
+    by state: consuming KeySpace, _ clusterIdentity: ClusterIdentity,
+    _ encryption: EncryptionAtRest,
     skipping skipped: Int64
   ) throws(RestoreError) -> String? {
     var memberConfiguration = clusterIdentity.memberConfiguration

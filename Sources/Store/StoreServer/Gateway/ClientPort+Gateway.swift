@@ -47,7 +47,8 @@ extension ClientPort {
       let method = try method(of: route)
       let timeout = try Self.parseGRPCTimeout(in: request.fields)
       let messages = try decodeMessages(in: request.body, of: route)
-      try openCall(method, on: origin, from: request.peer, metadata: Self.grpcMetadata(in: request.fields))
+      try openCall(
+        method, on: origin, from: request.peer, metadata: Self.grpcMetadata(in: request.fields))
       var call = GatewayCall(encoder: GatewayResponseEncoder(route), fields: fields)
       if let timeout {
         call.deadline = loop.schedule(after: timeout) { [weak self] in
@@ -114,7 +115,8 @@ extension ClientPort {
     }
   }
 
-  private func decodeMessages(in body: Bytes, of route: GatewayRoute) throws(EtcdStatus) -> [Bytes] {
+  private func decodeMessages(in body: Bytes, of route: GatewayRoute) throws(EtcdStatus) -> [Bytes]
+  {
     let messages: [Bytes]
     do throws(GatewayRequestError) {
       messages = try route.decodeMessages(in: body)

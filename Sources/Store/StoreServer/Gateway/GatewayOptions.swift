@@ -26,7 +26,9 @@ struct GatewayOptions: Equatable, Sendable {
     isEnabled = values.boolean("enable-grpc-gateway")
     let access = AccessOptions(values: values)
     func listFlagValue(_ flag: String) throws(ConfigurationError) -> [String]? {
-      let items = try access.listFlagValue(flag).map { $0.replacing(bytes: " ", with: "").lowercased() }
+      let items = try access.listFlagValue(flag).map {
+        $0.replacing(bytes: " ", with: "").lowercased()
+      }
       return items.isEmpty || items.contains("*") ? nil : items
     }
     let origins = try listFlagValue("cors")
@@ -36,7 +38,8 @@ struct GatewayOptions: Equatable, Sendable {
         !parts[2].isEmpty
       else {
         throw .unusable(
-          access.flagNameAsGiven("cors"), reason: "expected * or SCHEME://HOST[:PORT], got \(origin)")
+          access.flagNameAsGiven("cors"),
+          reason: "expected * or SCHEME://HOST[:PORT], got \(origin)")
       }
     }
     self.origins = origins?.map { Bytes($0) }

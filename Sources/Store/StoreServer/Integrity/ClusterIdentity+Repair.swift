@@ -54,7 +54,9 @@ extension ClusterIdentity {
   }
 
   /// Writes one of `files` again, unless it has the right content.
-  func rewriteFileIfChanged(_ name: String, in directory: String, _ logger: Logger) throws(StartError) {
+  func rewriteFileIfChanged(_ name: String, in directory: String, _ logger: Logger)
+    throws(StartError)
+  {
     let path = "\(directory)/\(name)"
     let found = Result { () throws(Errno) in try Files.read(path) }
     guard let content = files[name], found != .success(content) else { return }

@@ -29,7 +29,9 @@ final class ReadOnlyDisk: Disk {
   }
 
   func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    try withFullPath(file) { path throws(Errno) in try Files.open(path, .read).read(count, at: offset) }
+    try withFullPath(file) { path throws(Errno) in
+      try Files.open(path, .read).read(count, at: offset)
+    }
   }
 
   func submit(_ operations: [DiskOperation], token: DiskToken) {

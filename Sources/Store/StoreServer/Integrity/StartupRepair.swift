@@ -63,8 +63,9 @@ final class StartupRepair {
     transport.close()
     // Write the rebuild marker only after the cluster has replaced this member. Until then, an
     // operator can still restore the damaged file by hand.
-    _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity).determineIdentity(
-      transport.channelSettings, loop: transport.loop)
+    _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity)
+      .determineIdentity(
+        transport.channelSettings, loop: transport.loop)
     try saveClusterIdentity(named: MemberRebuild.marker)
     return isCancelled ? .exit(code: 0) : .rebuild
   }

@@ -26,7 +26,8 @@ final class MemberListQuery: ChannelDelegate {
   private(set) var response: Response?
 
   /// Blocks while the host's name is looked up.
-  init(_ url: MemberURL, sending hello: PeerHandshake, _ settings: ChannelSettings, loop: EventLoop) {
+  init(_ url: MemberURL, sending hello: PeerHandshake, _ settings: ChannelSettings, loop: EventLoop)
+  {
     (self.url, self.hello) = (url, hello)
     do {
       guard let address = try url.resolve() else { return }

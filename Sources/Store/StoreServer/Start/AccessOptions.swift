@@ -53,7 +53,9 @@ struct AccessOptions {
 
   func listFlagValue(_ flag: String) throws(ConfigurationError) -> [String] {
     let items = flagValue(flag).split(byte: ",").map(String.init)
-    if items.isEmpty, isSet(flag) { throw .unusable(flagNameAsGiven(flag), reason: "the list is empty") }
+    if items.isEmpty, isSet(flag) {
+      throw .unusable(flagNameAsGiven(flag), reason: "the list is empty")
+    }
     return items
   }
 
@@ -65,7 +67,9 @@ struct AccessOptions {
     policy.versionMax = try parseTLSVersion("tls-max-version") ?? policy.versionMax
     policy.cipherSuites = try listFlagValue("cipher-suites")
     if isSet("\(side)-crl-file") { policy.revocationFile = flagValue("\(side)-crl-file") }
-    if prefix != "node-" { policy.allowedHosts = try listFlagValue("\(side)-cert-allowed-hostname") }
+    if prefix != "node-" {
+      policy.allowedHosts = try listFlagValue("\(side)-cert-allowed-hostname")
+    }
     return policy
   }
 
@@ -97,7 +101,8 @@ struct AccessOptions {
           url.socketPath != nil || url.host == "localhost"
           || SocketHost(url.host)?.isLoopback == true
         guard isLocal, isDefault || urls.contains(where: \.isSecure) else {
-          throw .unusable(flagNameAsGiven(flag), reason: "\(reason); use https, or remove this setting")
+          throw .unusable(
+            flagNameAsGiven(flag), reason: "\(reason); use https, or remove this setting")
         }
         warnings.append("\(reason), although \(flagNameAsGiven(flag)) is set")
       }

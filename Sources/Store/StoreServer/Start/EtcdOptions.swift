@@ -42,7 +42,8 @@ public enum EtcdOptions {
   ) throws -> StoreConfiguration {
     let given = try StoreConfiguration.flags.parse(arguments, environment: environment)
     let path = given.text("config-file")
-    var configuration = try StoreConfiguration(path.isEmpty ? given : readFlagValues(in: path, and: given))
+    var configuration = try StoreConfiguration(
+      path.isEmpty ? given : readFlagValues(in: path, and: given))
     let honored = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
     for flag in StoreConfiguration.flags.flags.map(\.name)
     where !path.isEmpty && given.isGiven(flag) && !honored.contains(flag) {
@@ -59,7 +60,8 @@ public enum EtcdOptions {
       let file = AccessOptions(values: try StoreConfiguration.flags.parse(arguments))
       let outside = AccessOptions(values: given)
       for flag in AccessOptions.allFlags where outside.isSet(flag) {
-        guard !file.isSet(flag) || file.flagValue(flag).hasSameBytes(of: outside.flagValue(flag)) else {
+        guard !file.isSet(flag) || file.flagValue(flag).hasSameBytes(of: outside.flagValue(flag))
+        else {
           throw ConfigurationError.unusable(
             outside.flagNameAsGiven(flag),
             reason: "the configuration file sets a different value; remove one of the two settings")
@@ -83,7 +85,9 @@ public enum EtcdOptions {
       throw ConfigurationError.noMapping
     }
     return try object.members.flatMap { member -> [String] in
-      guard let prefix = sections[member.name] else { return argumentsForKey(member.name, member.value) }
+      guard let prefix = sections[member.name] else {
+        return argumentsForKey(member.name, member.value)
+      }
       guard member.value == .null || member.value.object != nil else {
         throw ConfigurationError.unusable(member.name, reason: "expected a mapping")
       }

@@ -50,7 +50,8 @@ package enum KeyFile {
 
   /// Decodes the file. Windows editors may write a byte order mark or UTF-16.
   private static func decodeText(of content: Bytes) -> String {
-    (try? String(YAMLEncoding.convertToUTF8(content).text.drop { $0 == "\u{FEFF}" })) ?? content.text
+    (try? String(YAMLEncoding.convertToUTF8(content).text.drop { $0 == "\u{FEFF}" }))
+      ?? content.text
   }
 }
 

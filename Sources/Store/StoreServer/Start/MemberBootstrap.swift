@@ -21,7 +21,9 @@ struct MemberBootstrap {
   private static let retryInterval = Duration.milliseconds(200)
 
   /// Queries the other members and returns this member's identity. Blocks while it runs `loop`.
-  func determineIdentity(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity {
+  func determineIdentity(_ settings: ChannelSettings, loop: EventLoop) throws(StartError)
+    -> ClusterIdentity
+  {
     let urls = peerURLs
     guard mayBootstrap || predecessor != nil || !urls.isEmpty else {
       throw .noExistingData(configuration.dataDirectory)
@@ -54,7 +56,9 @@ struct MemberBootstrap {
   }
 
   /// Returns this member's identity, or nil if it has not been added to the cluster yet.
-  func determineIdentity(by responses: [MemberListQuery.Response]) throws(StartError) -> ClusterIdentity? {
+  func determineIdentity(by responses: [MemberListQuery.Response]) throws(StartError)
+    -> ClusterIdentity?
+  {
     let initial = ClusterIdentity(bootstrapping: configuration)
     // Ignore responses from other clusters: the same URLs with a different token form a different
     // cluster.

@@ -21,7 +21,9 @@ struct MemberRebuild {
 
   /// Returns the member's new identity, or nil if no rebuild is needed. Blocks while it runs `loop`
   /// to query the other members.
-  func rebuildIfNeeded(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> ClusterIdentity? {
+  func rebuildIfNeeded(_ settings: ChannelSettings, loop: EventLoop) throws(StartError)
+    -> ClusterIdentity?
+  {
     guard let oldIdentity = try ClusterIdentity.read(in: directory, named: Self.marker) else {
       return nil
     }

@@ -15,8 +15,11 @@ enum OldDataArchive {
     in directory: String, before reason: String, keeping retained: String
   ) throws(Errno) -> String? {
     let names = try Files.list(directory).filter { name in
-      ![lostAndFound, retained, ForceNewClusterOperation.marker, GeneratedCertificate.parentDirectory]
-        .contains(name)
+      ![
+        lostAndFound, retained, ForceNewClusterOperation.marker,
+        GeneratedCertificate.parentDirectory,
+      ]
+      .contains(name)
         && !name.hasPrefix(prefix)
     }
     guard !names.isEmpty else { return nil }

@@ -172,7 +172,9 @@ public enum StoreProcess {
 
   private static func logWarnings(of configuration: StoreConfiguration, _ logger: Logger) {
     for flag in configuration.ignoredFlags { logger.warn("--\(flag) has no effect on this store") }
-    for warning in configuration.warnings + configuration.log.fileOpenWarnings() { logger.warn(warning) }
+    for warning in configuration.warnings + configuration.log.fileOpenWarnings() {
+      logger.warn(warning)
+    }
   }
 
   private static func waitForLogToFlush(_ log: AsyncLogWriter, on loop: EventLoop) {
@@ -231,7 +233,9 @@ public enum StoreProcess {
     }
     try ForceNewClusterOperation.requireLostQuorum(configuration, settings, loop: loop)
     let rebuild = MemberRebuild(configuration: configuration, logger: logger)
-    if let rebuiltIdentity = try rebuild.rebuildIfNeeded(settings, loop: loop) { return rebuiltIdentity }
+    if let rebuiltIdentity = try rebuild.rebuildIfNeeded(settings, loop: loop) {
+      return rebuiltIdentity
+    }
     guard !Files.exists(directory + "/member") else { return nil }
     if Files.exists(directory + "/" + CheckpointSummary.file.text),
       !Files.exists(directory + "/member.new")

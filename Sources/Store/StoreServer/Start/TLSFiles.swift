@@ -44,7 +44,8 @@ extension StoreConfiguration.TLSFiles {
     if let configured = try Self.certificateAndKey(values, prefix: prefix) {
       credentials = configured
     } else if prefix != "node-", values.boolean(prefix + "auto-tls") {
-      let certificate = try Self.generatedCertificate(values, prefix: prefix, urls: urls + advertised)
+      let certificate = try Self.generatedCertificate(
+        values, prefix: prefix, urls: urls + advertised)
       (credentials, generated) = (certificate.credentials, certificate)
     } else {
       throw .incompleteTLS(missing: "\(prefix)cert-file", because: "\(secure) is served with TLS")

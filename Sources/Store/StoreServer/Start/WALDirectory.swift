@@ -70,7 +70,8 @@ struct WALDirectory: Equatable, Sendable {
     return lock
   }
 
-  /// Throws unless `attach` would succeed after the data directory is restored from a backup.
+  /// Throws unless `linkToDataDirectory` would succeed after the data directory is restored from a
+  /// backup.
   func requireAvailable() throws(StartError) {
     guard !namesLocalLog, archivedLink == nil else { return }
     guard !Self.resolvedPath(path).hasPrefix(bytes: Self.resolvedPath(dataDirectory) + "/") else {

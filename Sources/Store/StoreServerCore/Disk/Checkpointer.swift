@@ -81,7 +81,9 @@ struct Checkpointer {
     next.isSubmitted = true
     if next.pendingWrites.isEmpty {
       if let segment = next.missing.popFirst() {
-        guard let bytes = keySpace.copyOfSegment(segment) else { return keySpace.damagedSegment != nil }
+        guard let bytes = keySpace.copyOfSegment(segment) else {
+          return keySpace.damagedSegment != nil
+        }
         for operations in addFile(bytes, as: segment) { next.pendingWrites.append(operations) }
       } else {
         (next.manifest.durableFloor, next.isManifestSubmitted) = (durableFloor, true)

@@ -36,10 +36,11 @@ public struct MemberIdentity: Equatable, Sendable {
 ///   rest, cluster ID u64, member ID u64. It is created last, so all other files must exist if it
 ///   does.
 /// - `member.new`: the identity while the directory is being created. Other files are invalid then.
-/// - `applied`: the last applied entry at a clean shutdown (`AppliedMark`). Written by the server.
+/// - `applied`: the last applied entry at a clean shutdown (`AppliedEntryMark`). Written by the
+/// server.
 /// - `peers`: the last known addresses of the other members. Written by the server.
 /// - `promises`: the disk watermarks of the other members (`PeerWatermarks`).
-/// - `log-end`: how far the log is durable (`LogEnd`).
+/// - `log-end`: how far the log is durable (`LogEndFile`).
 /// - `wal-id`: present if `wal` is a link into `--wal-dir` (the server's `WALDirectory`).
 /// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it lists.
 enum MemberDirectory {

@@ -52,12 +52,14 @@ struct StateLoader {
     }
     if isManifestStale || isLogStale || !staleSegments.isEmpty {
       try rewriteSegments(of: keySpace)
-      try perform(log.replacementOperations(after: manifest.snapshot.last, configuration.encrypted(entries)))
+      try perform(
+        log.replacementOperations(after: manifest.snapshot.last, configuration.encrypted(entries)))
       log = try recoverLog(after: manifest).log
       manifest.durableFloor = log.durable
       try perform(configuration.writeOperations(manifest))
     }
-    try perform((logEnd == nil ? LogEndFile.reset : []) + [LogEndFile.updateOperation(to: log.durable)])
+    try perform(
+      (logEnd == nil ? LogEndFile.reset : []) + [LogEndFile.updateOperation(to: log.durable)])
     // A checkpoint copied from a peer can have a later term than the log. Adopt that term, because
     // this member would otherwise acknowledge the checkpoint's index to a stale leader.
     let term = manifest.snapshot.last.term
@@ -70,10 +72,12 @@ struct StateLoader {
       tornPosition: recovery.tornPosition)
   }
 
-  /// Returns a lower bound for the log's durable end, for use when the `LogEnd` file is missing. An
-  /// unreadable last batch is treated as durable if the log lacks an entry that this member has
-  /// applied.
-  func minimumDurablePosition(for mark: AppliedEntryMark?, after manifest: CheckpointManifest) -> WALPosition {
+  /// Returns a lower bound for the log's durable end, for use when the `LogEndFile` file is
+  /// missing. An unreadable last batch is treated as durable if the log lacks an entry that this
+  /// member has applied.
+  func minimumDurablePosition(for mark: AppliedEntryMark?, after manifest: CheckpointManifest)
+    -> WALPosition
+  {
     guard let mark else { return .zero }
     let last = manifest.snapshot.last
     let log = WALInspection(
@@ -141,7 +145,9 @@ struct StateLoader {
 
   private func rewriteSegments(of keySpace: borrowing KeySpace) throws(MemberError) {
     for id in staleSegments {
-      guard let bytes = keySpace.copyOfSegment(id) else { preconditionFailure("it was just loaded") }
+      guard let bytes = keySpace.copyOfSegment(id) else {
+        preconditionFailure("it was just loaded")
+      }
       try replaceSegment(id, with: bytes)
     }
   }
@@ -149,7 +155,8 @@ struct StateLoader {
   /// Writes a segment's file atomically.
   func replaceSegment(_ id: SegmentID, with bytes: Bytes) throws(MemberError) {
     let writes = configuration.writeOperations(bytes, as: id, to: Self.temporarySegment).joined()
-    try perform(writes + [.rename(Self.temporarySegment, to: CheckpointManifest.segmentFilePath(id))])
+    try perform(
+      writes + [.rename(Self.temporarySegment, to: CheckpointManifest.segmentFilePath(id))])
   }
 
   /// Returns a segment's content, or nil if its file is missing, unreadable or damaged.
@@ -164,7 +171,8 @@ struct StateLoader {
 
   func removeUnusedFiles(_ segments: [SegmentID]) throws(MemberError) {
     let directory = MemberDirectory.checkpoints
-    let needed = Set(segments.map { CheckpointManifest.segmentFilePath($0) } + [CheckpointManifest.file])
+    let needed = Set(
+      segments.map { CheckpointManifest.segmentFilePath($0) } + [CheckpointManifest.file])
     do throws(DiskError) {
       let unused = try disk.list(directory).map { FilePath("\(directory.text)/\($0)") }
         .filter { !needed.contains($0) }

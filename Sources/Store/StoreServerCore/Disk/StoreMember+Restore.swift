@@ -83,7 +83,8 @@ extension StoreMember {
     let archiving: [DiskOperation] = [
       .makeDirectory(wal.directory), .rename(wal.directory, to: archive),
     ]
-    try loader.perform(archiving + LogEndFile.reset + WriteAheadLog.create(wal, salt: salt).operations)
+    try loader.perform(
+      archiving + LogEndFile.reset + WriteAheadLog.create(wal, salt: salt).operations)
     return (memberList, revision)
   }
 
@@ -130,7 +131,9 @@ extension StoreMember {
       // Loading or creating the directory has left only complete segments in it.
       let written = Set(try disk.list(MemberDirectory.checkpoints))
       for id in content.segments where !written.contains(id.fileName) {
-        guard let bytes = state.copyOfSegment(id) else { preconditionFailure("a state has its segments") }
+        guard let bytes = state.copyOfSegment(id) else {
+          preconditionFailure("a state has its segments")
+        }
         try disk.perform(Array(configuration.writeOperations(bytes, as: id).joined()))
       }
       try disk.perform(configuration.writeOperations(manifest))

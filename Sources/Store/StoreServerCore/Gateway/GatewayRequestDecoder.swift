@@ -12,7 +12,9 @@ extension GatewayRoute {
   /// one: as in etcd, an empty body means `{}`, and input after the first object is ignored.
   public func decodeMessages(in body: Bytes) throws(GatewayRequestError) -> [Bytes] {
     var decoder = GatewayRequestDecoder(body)
-    guard method.isClientStreaming else { return [try decoder.convertNextMessage(request) ?? Bytes()] }
+    guard method.isClientStreaming else {
+      return [try decoder.convertNextMessage(request) ?? Bytes()]
+    }
     var messages: [Bytes] = []
     while let message = try decoder.convertNextMessage(request) {
       guard messages.count < Self.messagesMax else {
@@ -93,7 +95,9 @@ private struct GatewayRequestDecoder {
     case .enumeration(let enumeration): write(try readEnum(enumeration), field)
     case .bool:
       let isTrue = scanner.consumeIfNext(word: "true")
-      guard isTrue || scanner.consumeIfNext(word: "false") else { throw scanner.expectationError("true or false") }
+      guard isTrue || scanner.consumeIfNext(word: "false") else {
+        throw scanner.expectationError("true or false")
+      }
       write(isTrue ? 1 : 0, field)
     case .bytes:
       guard let bytes = GatewayBase64.decode(try scanner.readString()) else {

@@ -139,7 +139,8 @@ public struct GatewayResponseEncoder: Sendable {
 
   /// Writes the name before a value, or a comma within an array.
   private static func writeFieldName(
-    _ field: borrowing GatewaySchema.Field, _ object: inout JSONObjectProgress, into output: inout ByteBuffer
+    _ field: borrowing GatewaySchema.Field, _ object: inout JSONObjectProgress,
+    into output: inout ByteBuffer
   ) {
     if object.openArray == field.number { return output.write(UInt8(ascii: ",")) }
     if object.openArray != 0 { output.write(UInt8(ascii: "]")) }
@@ -149,7 +150,8 @@ public struct GatewayResponseEncoder: Sendable {
     output.write(UInt8(ascii: "\""))
     output.write(UInt8(ascii: ":"))
     if field.label == .repeated { output.write(UInt8(ascii: "[")) }
-    object = JSONObjectProgress(isEmpty: false, openArray: field.label == .repeated ? field.number : 0)
+    object = JSONObjectProgress(
+      isEmpty: false, openArray: field.label == .repeated ? field.number : 0)
   }
 
   // MARK: - Scalars

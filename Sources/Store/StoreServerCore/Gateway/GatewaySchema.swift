@@ -28,7 +28,9 @@ final class GatewaySchema: Sendable {
   }
 
   typealias MethodRow = (method: MethodPath, request: UInt8, response: UInt8)
-  typealias FieldRow = (message: Int, name: StaticString, number: UInt32, kind: ProtobufFieldType, label: FieldLabel)
+  typealias FieldRow = (
+    message: Int, name: StaticString, number: UInt32, kind: ProtobufFieldType, label: FieldLabel
+  )
   typealias EnumRow = (enumeration: Int, name: StaticString, number: Int32)
 
   static let etcd = GatewaySchema()

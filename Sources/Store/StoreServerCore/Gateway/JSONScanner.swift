@@ -80,7 +80,9 @@ struct JSONScanner {
     string.write(first)
     while !consumeIfAtOffset("\"") {
       guard offset < text.count else { throw makeError(.unexpectedEnd) }
-      guard consumeIfAtOffset("\\"), let scalar = readEscape() else { throw makeError(.invalidString) }
+      guard consumeIfAtOffset("\\"), let scalar = readEscape() else {
+        throw makeError(.invalidString)
+      }
       string.write(String(scalar))
       string.write(readUnescapedBytes())
     }
@@ -209,7 +211,9 @@ struct JSONScanner {
         if isObject { _ = try readMemberName() }
         try skipValue(depth: depth + 1, depthMax: depthMax)
       } while try hasMoreElements(before: end)
-    } else if !consumeIfNext(word: "true"), !consumeIfNext(word: "false"), !consumeIfNext(word: "null") {
+    } else if !consumeIfNext(word: "true"), !consumeIfNext(word: "false"),
+      !consumeIfNext(word: "null")
+    {
       guard readNumber() != nil else { throw expectationError("a JSON value") }
     }
   }

@@ -95,7 +95,9 @@ public struct CheckpointRepair {
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) throws(MemberError) {
     guard let frame = try? PeerFrame(decoding: bytes) else { return }
-    if case .fetch(_, let file, let offset) = frame { return sendFileChunks(file, from: offset, to: peer) }
+    if case .fetch(_, let file, let offset) = frame {
+      return sendFileChunks(file, from: offset, to: peer)
+    }
     guard peer == source else { return }
     if case .snapshotExpired = frame {
       transfer = Transfer()
@@ -121,7 +123,9 @@ public struct CheckpointRepair {
     guard let content = file.isEmpty ? local.manifest.encoded() : id.flatMap(loader.readSegment)
     else { return }
     let index = local.manifest.snapshot.last.index
-    for frame in configuration.limits.snapshotChunkFrames(of: content, named: file, from: offset, in: index) {
+    for frame in configuration.limits.snapshotChunkFrames(
+      of: content, named: file, from: offset, in: index)
+    {
       send(frame, to: peer)
     }
   }
@@ -134,7 +138,10 @@ public struct CheckpointRepair {
       try loader.replaceSegment(id, with: bytes)
       intact.insert(transfer.missing.removeLast())
     } else if let (manifest, segments) = SnapshotReceiver.decodeManifest(bytes) {
-      guard let target = try checkpointToInstall(for: CheckpointFiles(manifest: manifest, segments: segments)) else {
+      guard
+        let target = try checkpointToInstall(
+          for: CheckpointFiles(manifest: manifest, segments: segments))
+      else {
         outdated.insert(source)
         return
       }
@@ -151,7 +158,9 @@ public struct CheckpointRepair {
 
   /// Chooses the local checkpoint if the source has all its missing segments. Otherwise it chooses
   /// the source's checkpoint, unless that would lose entries.
-  private func checkpointToInstall(for remote: CheckpointFiles) throws(MemberError) -> CheckpointFiles? {
+  private func checkpointToInstall(for remote: CheckpointFiles) throws(MemberError)
+    -> CheckpointFiles?
+  {
     if let local, intact.union(remote.segments).isSuperset(of: local.segments) { return local }
     let last = remote.manifest.snapshot.last
     guard last.index > .zero else { return nil }

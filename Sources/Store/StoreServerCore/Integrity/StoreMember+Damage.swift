@@ -27,7 +27,8 @@ extension StoreMember {
     activeFiles
       + checkpoint.stored.segments.map {
         StoredFile(
-          path: CheckpointManifest.segmentFilePath($0), content: .segment($0, configuration.encryption))
+          path: CheckpointManifest.segmentFilePath($0),
+          content: .segment($0, configuration.encryption))
       }
   }
 

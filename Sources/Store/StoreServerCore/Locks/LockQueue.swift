@@ -26,7 +26,8 @@ struct LockQueue {
       existing.append(RequestOp(request: .txn(TxnRequest(compare: [isSame], failure: [put]))))
     }
     return TxnRequest(
-      compare: [Self.createRevisionComparison(key, at: 0)], success: [put, RequestOp(request: .range(count))],
+      compare: [Self.createRevisionComparison(key, at: 0)],
+      success: [put, RequestOp(request: .range(count))],
       failure: existing)
   }
 
@@ -36,7 +37,8 @@ struct LockQueue {
     let isOldest = Compare(
       result: .greater, target: .create, key: prefix, rangeEnd: KeyRanges.end(ofPrefix: prefix),
       targetUnion: .createRevision(createRevision - 1))
-    let delete = RequestOp(request: .txn(Self.deleteTransaction(key, createRevision: createRevision)))
+    let delete = RequestOp(
+      request: .txn(Self.deleteTransaction(key, createRevision: createRevision)))
     return TxnRequest(compare: [isOldest], failure: [delete])
   }
 

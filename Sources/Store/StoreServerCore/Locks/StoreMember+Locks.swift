@@ -66,7 +66,9 @@ extension StoreMember {
   }
 
   private mutating func joinLockQueue(_ call: LockCall, for origin: RequestOrigin) throws(KVError) {
-    try propose(call.queue.enqueueTransaction(lease: call.lease, value: call.value), in: .joining, for: origin)
+    try propose(
+      call.queue.enqueueTransaction(lease: call.lease, value: call.value), in: .joining, for: origin
+    )
   }
 
   private mutating func propose(
@@ -87,7 +89,8 @@ extension StoreMember {
     continueLockCall(origin) { (member, call) throws(KVError) in
       guard call.phase != .granting else {
         member.lockCalls[origin]?.ownsLease = true
-        return try call.isAbandoned ? member.leaveLockQueue(origin) : member.joinLockQueue(call, for: origin)
+        return try call.isAbandoned
+          ? member.leaveLockQueue(origin) : member.joinLockQueue(call, for: origin)
       }
       let result: TxnResponse = try RequestValidator.decode(response)
       guard call.phase == .joining else {
@@ -118,12 +121,15 @@ extension StoreMember {
         return try member.readElectionLeader(call, for: origin)
       }
       guard
-        try member.readFirstKey(RangeRequest(key: call.key), for: call)?.createRevision == createRevision
+        try member.readFirstKey(RangeRequest(key: call.key), for: call)?.createRevision
+          == createRevision
       else {
         return member.failLockCall(
           origin, call.method == .lock ? .sessionExpired : .notElectionLeader)
       }
-      if let predecessor = try member.readFirstKey(call.queue.predecessorRequest(of: createRevision), for: call) {
+      if let predecessor = try member.readFirstKey(
+        call.queue.predecessorRequest(of: createRevision), for: call)
+      {
         member.lockCalls[origin]?.phase = .waiting
         let watch = WatchCreateRequest(key: predecessor.key, filters: [.noput])
         return member.openLockWatch(watch, for: origin, as: call.identity)
@@ -150,7 +156,9 @@ extension StoreMember {
     continueLockCall(origin) { (member, call) throws(KVError) in
       let response: WatchResponse = try RequestValidator.decode(bytes)
       guard response.canceled || !response.events.isEmpty else { return }
-      guard call.phase == .waiting else { return try member.sendLeaderChanges(response, for: origin) }
+      guard call.phase == .waiting else {
+        return try member.sendLeaderChanges(response, for: origin)
+      }
       member.closeWatches(origin)
       member.lockCalls[origin]?.phase = .checking
       if member.configuration.wal.plantedBug.is(.lockGrantedEarly) {

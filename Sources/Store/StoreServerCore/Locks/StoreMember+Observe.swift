@@ -16,7 +16,9 @@ extension StoreMember {
   }
 
   /// Sends every new leader and every new value of the leader, in order.
-  mutating func sendLeaderChanges(_ response: WatchResponse, for origin: RequestOrigin) throws(KVError) {
+  mutating func sendLeaderChanges(_ response: WatchResponse, for origin: RequestOrigin)
+    throws(KVError)
+  {
     guard let call = lockCalls[origin], case .observing(var leader, let handled) = call.phase else {
       return
     }

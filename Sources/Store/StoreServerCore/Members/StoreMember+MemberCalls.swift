@@ -88,7 +88,9 @@ extension StoreMember {
 
   // MARK: - Responses
 
-  mutating func addPendingChange(for goal: PendingMembershipChange.RequestedChange, respondingTo origin: RequestOrigin) {
+  mutating func addPendingChange(
+    for goal: PendingMembershipChange.RequestedChange, respondingTo origin: RequestOrigin
+  ) {
     membership.pendingChanges.append(
       PendingMembershipChange(origin: origin, goal: goal, deadline: requestDeadline))
   }

@@ -39,7 +39,8 @@ extension StoreMember {
     if nodeQuotas.accounts.count >= NodeQuotas.accountsMax { nodeQuotas.accounts = [:] }
     defer { nodeQuotas.accounts[name] = account }
     if kind == .leaseGrant {
-      return chargeLease(try RequestValidator.decode(body, as: LeaseGrantRequest.self), to: &account)
+      return chargeLease(
+        try RequestValidator.decode(body, as: LeaseGrantRequest.self), to: &account)
     }
     let usage =
       kind == .put

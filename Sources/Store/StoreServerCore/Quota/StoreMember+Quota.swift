@@ -12,8 +12,8 @@ extension StoreMember {
     CertificateRoles.node, "controller-manager", "scheduler",
   ]
   private static let reserveBytesMin: UInt64 = 8 << 20
-  /// The maximum number of NOSPACE alarms that `usingReserve` suspends: one per member. Only an
-  /// administrator can raise more.
+  /// The maximum number of NOSPACE alarms that `suspendingAlarmForReservedSpace` suspends: one per
+  /// member. Only an administrator can raise more.
   private static let suspendedAlarmsMax = 32
 
   var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
@@ -39,7 +39,8 @@ extension StoreMember {
         throw .noSpace
       }
       return propose(
-        .memberAlarm, Self.encodeNoSpaceAlarmRequest(.activate, leader.value), nil, for: .overQuota(client))
+        .memberAlarm, Self.encodeNoSpaceAlarmRequest(.activate, leader.value), nil,
+        for: .overQuota(client))
     }
     if let identity, let status = try chargeNodeQuota(identity, for: kind, body) {
       return endCall(client, status)
@@ -58,9 +59,11 @@ extension StoreMember {
         $0.alarm == .nospace && members[NodeID($0.memberID)] != nil
       }
       guard let alarm, !isNearQuota else { return }
-      proposeSystemWrite(.alarm, .memberAlarm, Self.encodeNoSpaceAlarmRequest(.deactivate, alarm.memberID))
+      proposeSystemWrite(
+        .alarm, .memberAlarm, Self.encodeNoSpaceAlarmRequest(.deactivate, alarm.memberID))
     } else if isOverQuota {
-      proposeSystemWrite(.alarm, .memberAlarm, Self.encodeNoSpaceAlarmRequest(.activate, configuration.id.value))
+      proposeSystemWrite(
+        .alarm, .memberAlarm, Self.encodeNoSpaceAlarmRequest(.activate, configuration.id.value))
     }
   }
 
@@ -92,7 +95,9 @@ extension StoreMember {
 
   /// Encodes a NOSPACE request. A new alarm always names the leader, so that concurrent requests
   /// raise only one.
-  private static func encodeNoSpaceAlarmRequest(_ action: AlarmRequest.AlarmAction, _ member: UInt64) -> Bytes {
+  private static func encodeNoSpaceAlarmRequest(
+    _ action: AlarmRequest.AlarmAction, _ member: UInt64
+  ) -> Bytes {
     AlarmRequest(action: action, memberID: member, alarm: .nospace).encoded
   }
 }

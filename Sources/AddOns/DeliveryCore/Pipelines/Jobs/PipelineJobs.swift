@@ -28,7 +28,8 @@ struct PipelineJobs {
     let builder = toolbox.builderContainer(
       of: pipeline.buildSpec, directory: build["context"]?.string ?? ".",
       namespace: pipeline.namespace)
-    let fetcher = gitContainer("fetch", script: PipelineScripts.fetch, ["REVISION": revision(of: release)])
+    let fetcher = gitContainer(
+      "fetch", script: PipelineScripts.fetch, ["REVISION": revision(of: release)])
     return makeJob("build", [fetcher, builder.merging(["resources": build.at("resources")])])
   }
 
@@ -65,7 +66,8 @@ struct PipelineJobs {
     let notify = pipeline.spec.at("notify")
     var variables = ["NOTICE": release.webhookBody.text()]
     variables["url"] = notify["url"]?.string
-    var poster = toolbox.scriptContainer("notify", script: PipelineScripts.notify, variables: variables)
+    var poster = toolbox.scriptContainer(
+      "notify", script: PipelineScripts.notify, variables: variables)
     if let secret = notify["secretName"] {
       poster = poster.merging(["envFrom": [["secretRef": ["name": secret]]]])
     }
@@ -80,10 +82,13 @@ struct PipelineJobs {
     release.status.commit?.id ?? release.revision ?? pipeline.head
   }
 
-  private func gitContainer(_ name: String, script: String, _ variables: [String: String]) -> JSONValue {
+  private func gitContainer(_ name: String, script: String, _ variables: [String: String])
+    -> JSONValue
+  {
     var variables = variables
     variables["URL"] = pipeline.spec.at("source", "url").string
-    return toolbox.scriptContainer(name, script: script, variables: variables, volumes: [.git, .work])
+    return toolbox.scriptContainer(
+      name, script: script, variables: variables, volumes: [.git, .work])
   }
 
   private func makeJob(_ step: String, _ containers: [JSONValue]) -> StepJob {

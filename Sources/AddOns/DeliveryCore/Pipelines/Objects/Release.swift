@@ -46,6 +46,7 @@ public struct Release: Sendable {
 
   /// The write that stores `status`, or an empty array if the status is unchanged.
   var statusWrites: [APIWrite] {
-    status.json == object.at("status") ? [] : [.replaceStatus(address, status.json, observed: object)]
+    status.json == object.at("status")
+      ? [] : [.replaceStatus(address, status.json, observed: object)]
   }
 }

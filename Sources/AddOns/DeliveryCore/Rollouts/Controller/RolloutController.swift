@@ -20,7 +20,9 @@ public struct RolloutController: Controller, Sendable {
 
   public init() {}
 
-  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
+  public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     func deploymentWorkKey(_ name: String) -> WorkKey {
       .object(FollowedCollection.deployments.key(of: name, in: key.namespace))
@@ -30,7 +32,8 @@ public struct RolloutController: Controller, Sendable {
       let rollouts = cache.view.objects(FollowedCollection.rollouts.storeKind, in: key.namespace)
       return [.object(key)]
         + rollouts.filter(RolloutAndDeployment.isInProgress).map { deploymentWorkKey($0.meta.name) }
-        + versions.flatMap { RolloutAndDeployment.deploymentNames(selectedBy: $0, in: cache) }.map(deploymentWorkKey)
+        + versions.flatMap { RolloutAndDeployment.deploymentNames(selectedBy: $0, in: cache) }.map(
+          deploymentWorkKey)
     }
     let isDependent = key.kind == .replicaSet || key.kind == .job
     let names = isDependent ? versions.compactMap(\.meta.controller?.name) : [key.name]
@@ -69,7 +72,9 @@ public struct RolloutController: Controller, Sendable {
     if let deployment = cache.object(of: .deployments, named: key.name, in: key.namespace) {
       step.plans[rolloutPath] = RolloutAndDeployment.attachWrites(of: deployment, in: cache)
     }
-    guard let pair = RolloutAndDeployment(named: key.name, in: key.namespace, cache) else { return step }
+    guard let pair = RolloutAndDeployment(named: key.name, in: key.namespace, cache) else {
+      return step
+    }
     let replies = replies[.object(key)] ?? RolloutResponses()
     let weights = ServiceWeights(for: pair, in: cache)
     let services = weights.pendingServices[pair.rollout.uid] ?? []

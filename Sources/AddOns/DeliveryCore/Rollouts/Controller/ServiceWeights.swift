@@ -23,7 +23,8 @@ struct ServiceWeights {
         RolloutAndDeployment(named: $0, in: service.meta.namespace, cache)
       }
       updateWeights(
-        value, for: pairs.filter { $0.needsWeights && $0.workload?.isSelectedByService(value) == true })
+        value,
+        for: pairs.filter { $0.needsWeights && $0.workload?.isSelectedByService(value) == true })
     }
   }
 
@@ -31,7 +32,8 @@ struct ServiceWeights {
   init(for pair: RolloutAndDeployment, in cache: ControllerCache) {
     let sets =
       pair.needsWeights
-      ? RolloutAndDeployment.replicaSets(ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache)
+      ? RolloutAndDeployment.replicaSets(
+        ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache)
       : []
     self.init(of: RolloutAndDeployment.services(selecting: sets, in: cache), in: cache)
     if pair.needsWeights { checkPreviewService(of: pair, in: cache) }
@@ -46,7 +48,9 @@ struct ServiceWeights {
 
   /// Checks that the preview Service selects the pods. With a misspelled name, the real preview
   /// Service would route to the stable version and pass any gate.
-  private mutating func checkPreviewService(of pair: RolloutAndDeployment, in cache: ControllerCache) {
+  private mutating func checkPreviewService(
+    of pair: RolloutAndDeployment, in cache: ControllerCache
+  ) {
     guard let name = pair.progress?.attempt?.strategy.previewService else { return }
     let service = cache.object(of: .services, named: name, in: pair.rollout.namespace)
     guard pair.workload?.isSelectedByService(service ?? .null) == false else { return }
@@ -71,7 +75,9 @@ struct ServiceWeights {
       desired.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)
     }
     let text = pairs.isEmpty ? nil : desired.description
-    for write in FollowedCollection.services.annotationWrites(service, TrafficWeights.annotation, text) {
+    for write in FollowedCollection.services.annotationWrites(
+      service, TrafficWeights.annotation, text)
+    {
       plans[write.path] = [write]
       let key = FollowedCollection.services.key(of: service.name, in: service.namespace)
       for pair in pairs { pendingServices[pair.rollout.uid, default: []].append(key) }

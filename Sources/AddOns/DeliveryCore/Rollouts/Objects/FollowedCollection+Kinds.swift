@@ -28,7 +28,9 @@ extension FollowedCollection {
   /// if nothing would change.
   func annotationWrites(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
     guard object.annotation(key) != value else { return [] }
-    return [.patch(address(like: object), ["metadata": ["annotations": [key: .optionalString(value)]]])]
+    return [
+      .patch(address(like: object), ["metadata": ["annotations": [key: .optionalString(value)]]])
+    ]
   }
 
   /// Returns the write that replaces the pod template. It fails if the object has changed since it

@@ -62,7 +62,9 @@ struct RolloutAttempt: Hashable {
   /// Records measurement results, which are keyed by the names in `pendingRuns`.
   mutating func record(_ measurements: [String: GateMeasurement], at now: WallTime) {
     for (position, run) in stepRuns.enumerated() {
-      guard let found = measurements[measurementName(of: run, at: "\(index)-\(position)")] else { continue }
+      guard let found = measurements[measurementName(of: run, at: "\(index)-\(position)")] else {
+        continue
+      }
       stepRuns[position].record(found, at: now)
     }
     for (position, run) in backgroundRuns.enumerated() {

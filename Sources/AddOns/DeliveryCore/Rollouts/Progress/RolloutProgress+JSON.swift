@@ -16,8 +16,10 @@ extension RolloutProgress {
   var json: JSONValue {
     [
       "stableRS": .string(stable), "attempt": attempt?.json ?? .null,
-      "previousRS": .optionalString(previous), "standbyEnd": .optionalString(standbyEnd?.rfc3339Micro),
-      "withdrawnRS": .optionalString(rolledBack), "failure": .optionalString(failure), "failedRS": .optionalString(failed),
+      "previousRS": .optionalString(previous),
+      "standbyEnd": .optionalString(standbyEnd?.rfc3339Micro),
+      "withdrawnRS": .optionalString(rolledBack), "failure": .optionalString(failure),
+      "failedRS": .optionalString(failed),
     ]
   }
 }

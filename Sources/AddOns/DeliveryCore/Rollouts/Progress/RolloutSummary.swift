@@ -56,7 +56,8 @@ extension RolloutProgress {
         "\(name) is waiting for its pods to become available")
     }
     guard let previous, let standbyEnd else { return .init(.healthy, "\(name) is serving") }
-    let standby = "\(workload.replicaSetName(of: previous)) is on standby until \(standbyEnd.rfc3339)"
+    let standby =
+      "\(workload.replicaSetName(of: previous)) is on standby until \(standbyEnd.rfc3339)"
     return .init(.healthy, "\(name) is serving; \(standby)")
   }
 }
@@ -64,7 +65,8 @@ extension RolloutProgress {
 extension RolloutAttempt {
   fileprivate func summary(in workload: RolloutTarget) -> RolloutSummary {
     let position = "step \(index + 1) of \(strategy.steps.count)"
-    let head = "\(position): \(workload.replicaSetName(of: candidate)) has \(weight)% of traffic; waiting"
+    let head =
+      "\(position): \(workload.replicaSetName(of: candidate)) has \(weight)% of traffic; waiting"
     if workload.isPaused { return .init(.paused, "\(head) while spec.paused is set") }
     guard let stepStartTime else {
       return .init(.progressing, "\(head) for its pods to become available")

@@ -14,7 +14,9 @@ extension JSONField {
 
   func readEntries() throws(Failure) -> [Self] { try list(atMost: Self.entriesMax) }
 
-  func readString() throws(Failure) -> String { try convertValue("a string") { $0 == "" ? nil : $0.string } }
+  func readString() throws(Failure) -> String {
+    try convertValue("a string") { $0 == "" ? nil : $0.string }
+  }
 
   /// Reads a duration. A number without a unit is in seconds.
   func readDuration() throws(Failure) -> Duration? {

@@ -23,7 +23,9 @@ struct SuccessCondition: Hashable {
     let sign = rest.prefix { "<>=!".contains($0) }
     guard text.hasPrefix(subject), let comparison = Comparison(rawValue: String(sign)),
       let bound = Double(rest.dropFirst(sign.count)), bound.isFinite
-    else { throw field.expectationError("a single comparison with a number, such as result < 0.05") }
+    else {
+      throw field.expectationError("a single comparison with a number, such as result < 0.05")
+    }
     self.comparison = comparison
     self.bound = bound
   }

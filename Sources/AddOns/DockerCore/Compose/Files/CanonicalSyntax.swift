@@ -29,20 +29,30 @@ enum CanonicalSyntax {
     ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", canonicalDuration),
     ("healthcheck.test", { $0.json.string == nil ? $0.json : ["CMD-SHELL", $0.json] }),
     ("ports.*", { fillingDefaults($0, with: ["mode": "ingress", "protocol": "tcp"]) }),
-    ("depends_on.*", { fillingDefaults($0, with: ["condition": "service_started", "required": true]) }),
+    (
+      "depends_on.*",
+      { fillingDefaults($0, with: ["condition": "service_started", "required": true]) }
+    ),
     (
       "build",
-      { fillingDefaults($0, with: $0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:]) }
+      {
+        fillingDefaults(
+          $0, with: $0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:])
+      }
     ),
     (
       "secrets.*",
       {
-        fillingDefaults($0, with: ["target": .string("/run/secrets/" + (try $0.requiredMember("source").text()))])
+        fillingDefaults(
+          $0, with: ["target": .string("/run/secrets/" + (try $0.requiredMember("source").text()))])
       }
     ),
     (
       "extra_hosts",
-      { .stringArray(try $0.members.flatMap { host in try host.stringList().map { "\(host.name)=\($0)" } }) }
+      {
+        .stringArray(
+          try $0.members.flatMap { host in try host.stringList().map { "\(host.name)=\($0)" } })
+      }
     ),
   ]
 
@@ -84,7 +94,8 @@ enum CanonicalSyntax {
   private static func canonicalDuration(_ field: ComposeField) throws -> JSONValue {
     .string(try field.duration().goText)
   }
-  private static func fillingDefaults(_ field: ComposeField, with defaults: JSONValue) -> JSONValue {
+  private static func fillingDefaults(_ field: ComposeField, with defaults: JSONValue) -> JSONValue
+  {
     defaults.merging(field.json)
   }
 }

@@ -16,7 +16,8 @@ extension ProjectLoader {
       let written = try loadDocument(at: path, base: base)
       var layer = written
       for service in written["services"]?.members ?? [] {
-        layer["services"]?[service.name] = try resolveExtends(service, in: written, base: base, depth: 0)
+        layer["services"]?[service.name] = try resolveExtends(
+          service, in: written, base: base, depth: 0)
       }
       for entry in try written["include"]?.list() ?? [] {
         merged = merged.merging(try loadInclude(entry, base: base, depth: depth))
@@ -107,11 +108,14 @@ extension ProjectLoader {
       base = ComposePath.directory(of: path)
       source = try loadDocument(at: path, base: base, for: file)
     }
-    let name = try LongSyntaxNormalizer.wrapInMapping(written, in: "service").requiredMember("service").text()
+    let name = try LongSyntaxNormalizer.wrapInMapping(written, in: "service").requiredMember(
+      "service"
+    ).text()
     guard let parent = source["services"]?[name] else {
       throw written.error("no such service: \(name)")
     }
-    var merged = try resolveExtends(parent, in: source, base: base, depth: depth + 1).merging(service)
+    var merged = try resolveExtends(parent, in: source, base: base, depth: depth + 1).merging(
+      service)
     merged["extends"] = nil
     return service.with(content: merged.content)
   }
@@ -128,7 +132,9 @@ extension ProjectLoader {
     func resolvedPaths(_ key: String) throws(ComposeFinding) -> [String] {
       try entry[key]?.stringList().map { ComposePath.resolve($0, in: base) } ?? []
     }
-    guard let first = try resolvedPaths("path").first else { throw entry.error("`path` is missing") }
+    guard let first = try resolvedPaths("path").first else {
+      throw entry.error("`path` is missing")
+    }
     _ = try readContents(ofRequired: first, for: entry)
     let ownBase = try resolvedPaths("project_directory").first ?? ComposePath.directory(of: first)
     let outer = variables.values
@@ -139,7 +145,8 @@ extension ProjectLoader {
 
   /// Completes a service with the values from its `env_file`s, the caller's environment and its
   /// base directory.
-  private mutating func completeService(_ written: ComposeField, base: String) throws(ComposeFinding)
+  private mutating func completeService(_ written: ComposeField, base: String)
+    throws(ComposeFinding)
     -> ComposeField
   {
     var service = written
@@ -148,11 +155,16 @@ extension ProjectLoader {
       let path = try entry.requiredMember("path").text()
       if try entry["required"]?.boolean() == false, try readFile(of: path) == nil { continue }
       var file = try DotEnvFile(readContents(ofRequired: path, for: entry), name: displayPath(path))
-      let entries = try file.parseEntries(outer: &variables, isRaw: entry["format"]?.text() == "raw")
-      for (key, value) in entries.sorted(by: <) { environment[key] = entry.withValue(.string(value)) }
+      let entries = try file.parseEntries(
+        outer: &variables, isRaw: entry["format"]?.text() == "raw")
+      for (key, value) in entries.sorted(by: <) {
+        environment[key] = entry.withValue(.string(value))
+      }
     }
     service["env_file"] = nil
-    if let own = service["environment"] { environment = environment.merging(inheritingEnvironment(own)) }
+    if let own = service["environment"] {
+      environment = environment.merging(inheritingEnvironment(own))
+    }
     if !environment.members.isEmpty { service["environment"] = environment }
     if var build = service["build"] {
       build["args"] = build["args"].map(inheritingEnvironment)

@@ -14,7 +14,8 @@ extension ProjectLoader {
       "the command line"
     }
     return document.merging(
-      try LongSyntaxNormalizer(directory: directory, home: variables.values["HOME"]).normalizeDocument(written))
+      try LongSyntaxNormalizer(directory: directory, home: variables.values["HOME"])
+        .normalizeDocument(written))
   }
 }
 

@@ -90,7 +90,9 @@ public struct ProjectLoader {
   }
 
   /// Reads the secrets and configs that the project's services use, except external ones.
-  public func secretAndConfigContents(of project: Project) throws(ComposeFinding) -> [FileObjectReference: Bytes] {
+  public func secretAndConfigContents(of project: Project) throws(ComposeFinding)
+    -> [FileObjectReference: Bytes]
+  {
     var contents: [FileObjectReference: Bytes] = [:]
     for file in project.services.flatMap(\.files) where !file.isExternal {
       let bytes = try content(of: file.definition)
@@ -136,7 +138,9 @@ public struct ProjectLoader {
     }
   }
 
-  private func firstExistingFile(of names: [String], in searchPath: String) throws(ComposeFinding) -> String? {
+  private func firstExistingFile(of names: [String], in searchPath: String) throws(ComposeFinding)
+    -> String?
+  {
     for name in names {
       let path = ComposePath.resolve(name, in: searchPath)
       if try readFile(of: path) != nil { return path }

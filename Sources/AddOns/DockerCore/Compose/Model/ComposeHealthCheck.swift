@@ -22,7 +22,8 @@ public struct ComposeHealthCheck: Hashable, Sendable {
     case "NONE": return nil
     case "CMD" where words.count > 1: command = Array(words.dropFirst())
     case "CMD-SHELL": command = ["/bin/sh", "-c"] + words.dropFirst()
-    default: throw test.unexpectedValueError("a string, or a list that begins with CMD, CMD-SHELL or NONE")
+    default:
+      throw test.unexpectedValueError("a string, or a list that begins with CMD, CMD-SHELL or NONE")
     }
     func imageSetting(_ name: String, unit: Int64 = 1_000_000_000) -> Int? {
       image[name]?.int64.flatMap { $0 > 0 ? Int(min(($0 - 1) / unit + 1, 1_000_000)) : nil }

@@ -16,7 +16,8 @@ public struct ComposePort: Hashable, Sendable {
   init(_ field: ComposeField) throws(ComposeFinding) {
     target = try field.requiredMember("target").integer(in: 1...65535)
     let outer = try field["published"]?.text() ?? ""
-    published = ["", "0"].contains(outer) ? nil : try LongSyntaxNormalizer.portRange(outer, in: field).first
+    published =
+      ["", "0"].contains(outer) ? nil : try LongSyntaxNormalizer.portRange(outer, in: field).first
     let address = try field["host_ip"]?.text()
     hostAddress = address == "0.0.0.0" ? nil : address
     transport = try field["protocol"]?.text().uppercased() ?? "TCP"

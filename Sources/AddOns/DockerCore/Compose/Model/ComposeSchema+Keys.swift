@@ -4,7 +4,8 @@ extension ComposeSchema {
     supported: "name services",
     rejected: ["models": "define a service that runs the AI model instead"],
     nested: [
-      "networks": mappingSchema(network), "volumes": mappingSchema(volume), "secrets": mappingSchema(file),
+      "networks": mappingSchema(network), "volumes": mappingSchema(volume),
+      "secrets": mappingSchema(file),
       "configs": mappingSchema(file),
     ])
 

@@ -38,7 +38,9 @@ public struct ComposeSchema: Sendable {
   }
 
   private func findings(ofMember member: ComposeField) -> [ComposeFinding] {
-    func containsMemberName(_ keys: String) -> Bool { keys.split(byte: " ").contains(member.name[...]) }
+    func containsMemberName(_ keys: String) -> Bool {
+      keys.split(byte: " ").contains(member.name[...])
+    }
     if let inner = nested[member.name] ?? nested["*"] { return inner.findings(in: member) }
     if containsMemberName(supported) || member.name.hasPrefix("x-") { return [] }
     let isEmptyValue = ([.null, false, "", [], [:]] as [JSONValue]).contains(member.json)
@@ -49,11 +51,15 @@ public struct ComposeSchema: Sendable {
       return isEmptyValue ? [] : [member.unsupportedError(reason)]
     }
     let known = supported.split(byte: " ").map(String.init) + nested.keys.sorted()
-    let hint = SpellingSuggester.nearest(to: member.name, among: known).map { "did you mean `\($0)`?" }
+    let hint = SpellingSuggester.nearest(to: member.name, among: known).map {
+      "did you mean `\($0)`?"
+    }
     return [member.error("unknown key; \(hint ?? "check its spelling and indentation")")]
   }
 }
 
 extension ComposeField {
-  public func unsupportedError(_ reason: String) -> ComposeFinding { error("not supported: \(reason)") }
+  public func unsupportedError(_ reason: String) -> ComposeFinding {
+    error("not supported: \(reason)")
+  }
 }

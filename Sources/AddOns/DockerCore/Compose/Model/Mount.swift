@@ -48,7 +48,8 @@ public struct ComposeVolume: Hashable, Sendable {
 
   static func anonymous(at target: String, of service: Service) -> ComposeVolume {
     ComposeVolume(
-      name: "\(service.name)-\(KubernetesNames.shortChecksum(target))", location: service.field.location,
+      name: "\(service.name)-\(KubernetesNames.shortChecksum(target))",
+      location: service.field.location,
       owner: service.objectName)
   }
 }
@@ -86,7 +87,8 @@ extension Mount {
       source = try Self.parseSource(definition)
     case ("volume", nil):
       source = service.replicas > 1 ? .scratch : .volume(.anonymous(at: target, of: service))
-    case (let type, _): throw field.unsupportedError("mount type \(type); use volume, bind or tmpfs")
+    case (let type, _):
+      throw field.unsupportedError("mount type \(type); use volume, bind or tmpfs")
     }
   }
 
@@ -98,7 +100,9 @@ extension Mount {
   }
 
   /// A warning that names the options of a `tmpfs` entry that have no effect.
-  static func ignoredOptionsWarning(tmpfs field: ComposeField) throws(ComposeFinding) -> ComposeFinding? {
+  static func ignoredOptionsWarning(tmpfs field: ComposeField) throws(ComposeFinding)
+    -> ComposeFinding?
+  {
     let ignored = (try field.text().splitOnce(at: ":").tail ?? "").split(byte: ",").filter {
       !$0.hasPrefix("size=") && !["ro", "rw", "exec", "suid", "dev", "mode=1777"].contains($0)
     }
@@ -124,7 +128,9 @@ extension Mount {
     }
     if let field = definition["driver_opts"], !field.members.isEmpty {
       let options = try field.dictionary()
-      if options["type"] == "tmpfs" { return try tmpfsSource(options: options["o"] ?? "", in: field) }
+      if options["type"] == "tmpfs" {
+        return try tmpfsSource(options: options["o"] ?? "", in: field)
+      }
       guard options["o"]?.contains("bind") == true, let path = options["device"],
         path.hasPrefix(bytes: "/")
       else { throw field.unsupportedError(advice) }

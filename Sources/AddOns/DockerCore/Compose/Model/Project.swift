@@ -44,7 +44,9 @@ public struct Project: Sendable {
   /// A single Compose file that is equivalent to all the merged files for these services.
   public var file: JSONValue {
     var file = document
-    if KubernetesNames.dnsLabel(givenName) == name { file["name"] = document.withValue(.string(givenName)) }
+    if KubernetesNames.dnsLabel(givenName) == name {
+      file["name"] = document.withValue(.string(givenName))
+    }
     file["services"] = document.with(
       content: .mapping(services.map(CanonicalSyntax.canonicalizeService)))
     for section in ["networks", "volumes", "secrets", "configs"] {
@@ -64,7 +66,9 @@ public struct Project: Sendable {
     return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
   }
 
-  private mutating func addService(_ name: String, namedBy reference: ComposeField, path: [String] = [])
+  private mutating func addService(
+    _ name: String, namedBy reference: ComposeField, path: [String] = []
+  )
     throws(ComposeFinding)
   {
     guard service(named: name) == nil else { return }
@@ -115,13 +119,16 @@ public struct Project: Sendable {
   func owner(ofHostName name: String) -> Service? {
     let label = KubernetesNames.serviceName(forHost: name)
     return services.first { $0.objectName == label }
-      ?? services.first { hostNames(of: $0).contains { KubernetesNames.serviceName(forHost: $0) == label } }
+      ?? services.first {
+        hostNames(of: $0).contains { KubernetesNames.serviceName(forHost: $0) == label }
+      }
   }
 
   /// Returns whether the service runs to completion as a Job. This is the default, because Docker
   /// does not restart containers by default.
   public func isJob(_ service: Service) -> Bool {
-    hasDependentAwaitingCompletion(of: service) || service.restart != .always && !service.keepsDeployment
+    hasDependentAwaitingCompletion(of: service)
+      || service.restart != .always && !service.keepsDeployment
   }
 
   /// Returns whether another service starts only after this one has exited with code 0.

@@ -89,7 +89,8 @@ public struct Service: Sendable {
   init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     self.field = field
     image = try field["image"]?.text()
-    build = try field["build"].map { field throws(ComposeFinding) in try ComposeBuildSettings(field, in: document)
+    build = try field["build"].map { field throws(ComposeFinding) in
+      try ComposeBuildSettings(field, in: document)
     }
     guard image?.isEmpty == false || build != nil else {
       throw ComposeSchema.service.findings(in: field).first(where: \.isError)
@@ -122,7 +123,9 @@ public struct Service: Sendable {
     return entries.compactMap { $0["source"]?.string ?? $0.string }
   }
 
-  private static func restartPolicy(of service: ComposeField) throws(ComposeFinding) -> ComposeRestartPolicy? {
+  private static func restartPolicy(of service: ComposeField) throws(ComposeFinding)
+    -> ComposeRestartPolicy?
+  {
     let policy = service["deploy"]?["restart_policy"]
     guard let field = policy?["condition"] ?? service["restart"] else { return nil }
     switch try field.text().splitOnce(at: ":") {
@@ -166,7 +169,8 @@ public struct Service: Sendable {
     if !namespaces.ofHost.contains(.network) { networks = [] }
     for sysctl in field["sysctls"]?.members ?? []
     where namespaces.owners[.network] != nil && sysctl.name.hasPrefix(bytes: "net.") {
-      findings.append(sysctl.unsupportedError("set it on the service that owns the network namespace"))
+      findings.append(
+        sysctl.unsupportedError("set it on the service that owns the network namespace"))
     }
     if let written = field["ports"], !ports.isEmpty {
       findings.append(written.warning("has no effect with `network_mode: \(mode)`"))

@@ -41,7 +41,9 @@ struct ServicePodSettings {
     func amounts(cores: ComposeField?, memory: ComposeField?) throws(ComposeFinding) -> JSONObject {
       var amounts = JSONObject()
       if let count = try cores?.millicores(), count > 0 { amounts["cpu"] = .string("\(count)m") }
-      if let count = try memory?.byteCount(), count > 0 { amounts["memory"] = .quantity(bytes: count) }
+      if let count = try memory?.byteCount(), count > 0 {
+        amounts["memory"] = .quantity(bytes: count)
+      }
       return amounts
     }
     let resources = service["deploy"]?["resources"]
@@ -86,10 +88,14 @@ struct ServicePodSettings {
     pod.json["dnsConfig"] = .omittingEmpty([
       "searches": .stringArray(try service["dns_search"]?.stringList() ?? []),
       "options": .array(
-        options.map { .omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)]) }),
+        options.map {
+          .omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)])
+        }),
     ])
     for host in service["extra_hosts"]?.members ?? [] {
-      hosts += try host.stringList().map { (host.name.lowercased(), $0.filter { !"[] ".contains($0) }) }
+      hosts += try host.stringList().map {
+        (host.name.lowercased(), $0.filter { !"[] ".contains($0) })
+      }
     }
   }
 

@@ -38,7 +38,8 @@ struct SharedNamespaces {
         owners[kind] = chain.last?.name
       } else {
         findings.append(
-          field.unsupportedError("\(try field.text()) is not a service or container of this project"))
+          field.unsupportedError(
+            "\(try field.text()) is not a service or container of this project"))
       }
     }
   }

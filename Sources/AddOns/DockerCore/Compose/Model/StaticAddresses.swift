@@ -47,7 +47,8 @@ struct StaticAddresses {
     ]
   }
 
-  private static func parseAddress(_ field: ComposeField, on network: ComposeField?) throws(ComposeFinding)
+  private static func parseAddress(_ field: ComposeField, on network: ComposeField?)
+    throws(ComposeFinding)
     -> (IPAddress, IPRange)
   {
     guard try network?["external"]?.boolean() != true,
@@ -57,7 +58,9 @@ struct StaticAddresses {
         "a static address needs a bridge network of this project; "
           + "to serve other hosts, publish `ports` or use `network_mode: host`")
     }
-    guard let address = IPAddress(try field.text()) else { throw field.unexpectedValueError("an IP address") }
+    guard let address = IPAddress(try field.text()) else {
+      throw field.unexpectedValueError("an IP address")
+    }
     let subnets = (network?["ipam"]?["config"]?.json.array ?? []).compactMap {
       $0["subnet"]?.string.flatMap { IPRange($0) }
     }

@@ -15,7 +15,9 @@ struct ServicePodVolumes {
       var (key, subpath) = ("subPath", mount.subpath)
       let suffix = subpath.map { "/" + $0 } ?? ""
       if service.isMountedPerReplica(mount) {
-        (key, subpath) = ("subPathExpr", "$(\(Self.indexVariable))" + ProjectTranslation.escapingVariables(suffix))
+        (key, subpath) = (
+          "subPathExpr", "$(\(Self.indexVariable))" + ProjectTranslation.escapingVariables(suffix)
+        )
       } else if mount.volume?.hasReplicaDirectories == true {
         subpath = "0" + suffix
       }
@@ -36,7 +38,8 @@ struct ServicePodVolumes {
         [kind: [key: .string(file.object.name), "defaultMode": .integer(file.mode)]],
         named: Self.volumeName(for: file.target),
         mount: [
-          "mountPath": .string(file.target), "readOnly": true, "subPath": .string(FileObjectReference.key),
+          "mountPath": .string(file.target), "readOnly": true,
+          "subPath": .string(FileObjectReference.key),
         ])
     }
   }
@@ -49,7 +52,8 @@ struct ServicePodVolumes {
   }
 
   private static func volumeName(for target: String) -> String {
-    KubernetesNames.dnsLabel("\(target.split(byte: "/").last ?? "root")-\(KubernetesNames.shortChecksum(target))")
+    KubernetesNames.dnsLabel(
+      "\(target.split(byte: "/").last ?? "root")-\(KubernetesNames.shortChecksum(target))")
   }
 
   private static func volumeSource(_ source: Mount.Source) -> JSONValue {

@@ -45,7 +45,8 @@ extension Container {
     guard isRunning, spec.readinessProbe != nil else { return "" }
     if state == .running(isReady: true) { return "healthy" }
     let age = Duration.milliseconds(now.milliseconds - (startTime ?? now).milliseconds)
-    return age < ServiceWaitTarget(.healthy, of: workload).failureLimit?.time ?? .zero ? "starting" : "unhealthy"
+    return age < ServiceWaitTarget(.healthy, of: workload).failureLimit?.time ?? .zero
+      ? "starting" : "unhealthy"
   }
 
   private var image: String { spec.image.splitOnce(at: "@").head }
@@ -87,7 +88,8 @@ extension Container {
   public var imageFields: JSONValue {
     let parts = image.withImageTag.split(atLast: ":")
     return [
-      "ContainerName": .string(pod), "Repository": .optionalString(parts?.before), "Tag": .optionalString(parts?.after),
+      "ContainerName": .string(pod), "Repository": .optionalString(parts?.before),
+      "Tag": .optionalString(parts?.after),
       "ID": .string(imageID.splitOnce(at: "@").tail ?? imageID),
     ]
   }

@@ -57,11 +57,14 @@ public struct Container: Hashable, Sendable {
 
   var spec: CoreV1.Container { CoreV1.Container(specJSON) }
 
-  private static func parseState(of container: CoreV1.ContainerStatus, in pod: CoreV1.PodStatus) -> State
+  private static func parseState(of container: CoreV1.ContainerStatus, in pod: CoreV1.PodStatus)
+    -> State
   {
     if container.state.running != nil { return .running(isReady: container.ready) }
     if let end = container.state.terminated ?? container.lastState.terminated {
-      if end.reason == "StartError" { return .stuck(reason: messageOrReason(end.message, end.reason)) }
+      if end.reason == "StartError" {
+        return .stuck(reason: messageOrReason(end.message, end.reason))
+      }
       return .exited(code: Int(end.exitCode))
     }
     if pod.phase == "Failed" { return .stuck(reason: messageOrReason(pod.message, pod.reason)) }
@@ -72,7 +75,8 @@ public struct Container: Hashable, Sendable {
       )
     let reason = messageOrReason(message, cause)
     let isPermanent =
-      permanentReasons.contains(cause) || reason.contains(bytes: ContainerControl.privateSubnetConflict)
+      permanentReasons.contains(cause)
+      || reason.contains(bytes: ContainerControl.privateSubnetConflict)
     return isPermanent ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 

@@ -59,7 +59,9 @@ public struct ImageVolumes: Sendable {
   }
 
   /// Adds the images' volumes to the services. `inspected` has a report for each image name.
-  public mutating func addMounts(_ inspected: [String: InspectedImageSettings]) throws(ComposeFinding) {
+  public mutating func addMounts(_ inspected: [String: InspectedImageSettings])
+    throws(ComposeFinding)
+  {
     for (index, service) in translation.project.services.enumerated() {
       let recorded = InspectedImageSettings(workload: workload(of: service))
       var report = inspected[service.image ?? ""] ?? recorded
@@ -101,7 +103,8 @@ public struct ImageVolumes: Sendable {
   /// Returns a message if the replicas would share a claim, and could corrupt each other's files.
   private func sharedClaimMessage(of service: Service) -> String? {
     let shared = service.mounts.first {
-      service.replicas > 1 && $0.volume?.owner == service.objectName && !service.isMountedPerReplica($0)
+      service.replicas > 1 && $0.volume?.owner == service.objectName
+        && !service.isMountedPerReplica($0)
     }
     return shared.map {
       "the volume at \($0.target) supports only one replica; run one replica, or save the data "
@@ -124,7 +127,8 @@ public struct ImageVolumes: Sendable {
 
   /// Returns the service with its image's volumes and health check added. `report` is nil if the
   /// image's settings are unknown.
-  private func applyingImageSettings(_ report: InspectedImageSettings?, in service: Service) throws(ComposeFinding)
+  private func applyingImageSettings(_ report: InspectedImageSettings?, in service: Service)
+    throws(ComposeFinding)
     -> Service
   {
     var mounted = service

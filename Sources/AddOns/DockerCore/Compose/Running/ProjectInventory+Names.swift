@@ -40,7 +40,8 @@ extension ProjectInventory {
   /// created.
   public func namePatches(for translation: ProjectTranslation) -> [(ObjectAddress, JSONValue)] {
     translation.volumes.filter { !$0.isExternal }.compactMap { volume in
-      guard let found = objects[claimAddress(of: volume)], found.annotation(ComposeMetadata.name) == nil
+      guard let found = objects[claimAddress(of: volume)],
+        found.annotation(ComposeMetadata.name) == nil
       else {
         return nil
       }

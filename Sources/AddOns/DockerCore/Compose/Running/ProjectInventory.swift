@@ -23,7 +23,7 @@ public struct ProjectInventory: Sendable {
     self.project = project
   }
 
-  /// The collections to list, in the order in which they must be passed to `add`.
+  /// The collections to list, in the order in which they must be passed to `addObjects`.
   public var collections: [ObjectAddress] {
     Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
   }
@@ -80,12 +80,15 @@ public struct ProjectInventory: Sendable {
       guard !objects.keys.contains(claimAddress(of: volume)) else { continue }
       findings.append(
         ComposeFinding(
-          at: volume.location, "external volume not found; create \(claimAddress(of: volume)) first"))
+          at: volume.location, "external volume not found; create \(claimAddress(of: volume)) first"
+        ))
     }
     for file in translation.project.services.flatMap(\.files) where file.isExternal {
       let address = ObjectAddress(
         "v1", file.object.kind, namespace: project, name: file.object.name)
-      let contents = ["data", "binaryData"].compactMap { objects[address]?[$0]?[FileObjectReference.key] }
+      let contents = ["data", "binaryData"].compactMap {
+        objects[address]?[$0]?[FileObjectReference.key]
+      }
       guard contents.isEmpty else { continue }
       findings.append(
         file.definition.error(
@@ -97,7 +100,8 @@ public struct ProjectInventory: Sendable {
 
   /// Returns the objects to delete before the services start: objects that are no longer needed,
   /// changed or finished Jobs, stuck workloads, and the helper pods of an interrupted run.
-  public func staleObjects(for translation: ProjectTranslation, recreating: Bool) -> [ObjectAddress] {
+  public func staleObjects(for translation: ProjectTranslation, recreating: Bool) -> [ObjectAddress]
+  {
     let services = Set(translation.project.services.map(\.objectName))
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(grouping: pods, by: \.service)
@@ -136,7 +140,9 @@ public struct ProjectInventory: Sendable {
 
   /// Returns the objects of services that the files no longer have.
   public func orphans(of project: Project) -> [ObjectAddress] {
-    let known = (project.document["services"]?.members ?? []).map { KubernetesNames.dnsLabel($0.name) }
+    let known = (project.document["services"]?.members ?? []).map {
+      KubernetesNames.dnsLabel($0.name)
+    }
     return ownedObjects { _, found in found.owningService.map { !known.contains($0) } ?? false }
   }
 
@@ -144,10 +150,13 @@ public struct ProjectInventory: Sendable {
   public func uninitializedMounts(of service: Service) -> [Mount] {
     let mounts = service.mounts.compactMap { mount -> Mount? in
       guard mount.copiesImage, let volume = mount.volume else { return nil }
-      if objects[claimAddress(of: volume)]?.annotation(ComposeMetadata.seeded) == nil { return mount }
+      if objects[claimAddress(of: volume)]?.annotation(ComposeMetadata.seeded) == nil {
+        return mount
+      }
       var scaled = mount
       scaled.seededReplicas = max(1, replicas(of: service))
-      return service.isMountedPerReplica(mount) && scaled.seededReplicas < service.replicas ? scaled : nil
+      return service.isMountedPerReplica(mount) && scaled.seededReplicas < service.replicas
+        ? scaled : nil
     }
     return service.replicas == 0 ? [] : mounts.distinct(by: \.volume)
   }

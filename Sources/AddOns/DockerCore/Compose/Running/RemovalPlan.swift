@@ -44,7 +44,9 @@ public struct RemovalPlan: Sendable {
       "kept \($0): not in the Compose file or not in an active profile; "
         + "remove it with --remove-orphans"
     }
-    let labels = services.map { Set($0.map(KubernetesNames.dnsLabel)).subtracting(orphans.map(\.name)) }
+    let labels = services.map {
+      Set($0.map(KubernetesNames.dnsLabel)).subtracting(orphans.map(\.name))
+    }
     let otherPods = inventory.objects.filter {
       $0.key.kind == "Pod" && $0.value.label(ComposeMetadata.project) != inventory.project
         && !Container(pod: $0.value).isFinished

@@ -17,7 +17,9 @@ extension ServiceWorkload {
 
   /// Returns the name under which the node stores the containers' files, or nil if Docker would
   /// recreate the containers.
-  public func retainedFilesName(keptFor service: Service, in translation: ProjectTranslation) -> String? {
+  public func retainedFilesName(keptFor service: Service, in translation: ProjectTranslation)
+    -> String?
+  {
     let image = AnyKind.Workload(value: object).spec.template.spec.containers.first?.image
     guard image == translation.image(of: service),
       object.annotation(ComposeMetadata.outdated) == nil,

@@ -72,7 +72,8 @@ public struct ServiceWorkload: Sendable {
 
   /// Throws if stopping a container might delete the data in a `VOLUME` of its image.
   public func checkStopPreservesVolumes() throws(ComposeFinding) {
-    guard InspectedImageSettings(workload: object) == nil, containers.contains(where: \.isRunning) else {
+    guard InspectedImageSettings(workload: object) == nil, containers.contains(where: \.isRunning)
+    else {
       return
     }
     throw ComposeFinding(

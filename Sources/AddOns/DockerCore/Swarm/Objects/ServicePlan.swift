@@ -1,8 +1,8 @@
 public import JSON
 public import KubeClientCore
 
-/// The objects that implement a service's spec: those of `Translation`, extended with Swarm's
-/// placement, rolling updates and routing mesh.
+/// The objects that implement a service's spec: those of `ProjectTranslation`, extended with
+/// Swarm's placement, rolling updates and routing mesh.
 public struct ServicePlan: Sendable {
   public private(set) var spec: SwarmServiceSpec
   public let existing: SwarmService?
@@ -123,7 +123,8 @@ public struct ServicePlan: Sendable {
     unpublished.ports = service.ports.filter(\.isHostMode)
     var template = translation.podTemplate(of: unpublished).withManagedLabel
     deploy.placement.apply(to: &template[at: "spec"], selector: selector, nodes: nodes)
-    template[at: "spec.containers"] = .array(template[at: "spec.containers"].elements.map(adaptedForSwarm))
+    template[at: "spec.containers"] = .array(
+      template[at: "spec.containers"].elements.map(adaptedForSwarm))
     let version = KubernetesNames.shortChecksum("\(spec.forcedCount) \(template.goJSON)")
     template[at: "metadata.annotations"][key: SwarmMetadata.version] = .string(version)
     return template
@@ -148,7 +149,9 @@ public struct ServicePlan: Sendable {
 extension SwarmServiceSpec {
   /// Selects the per-namespace copies of the secrets and configs that the spec uses. Reuses
   /// existing copies, and returns the copies that must be created.
-  fileprivate mutating func selectSecretAndConfigCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
+  fileprivate mutating func selectSecretAndConfigCopies(in state: SwarmState) throws(SwarmError)
+    -> [JSONValue]
+  {
     let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(
       \.name)
     var created: [JSONValue] = []

@@ -66,7 +66,9 @@ public struct SwarmState: Sendable {
 
   /// Returns the addresses of a secret's or config's copies, followed by the address of the
   /// original. Throws if a service uses it.
-  public func objectAddresses(ofUnused file: SwarmSecretOrConfig) throws(SwarmError) -> [ObjectAddress] {
+  public func objectAddresses(ofUnused file: SwarmSecretOrConfig) throws(SwarmError)
+    -> [ObjectAddress]
+  {
     let users = services.filter { $0.spec.fileNames(file.kind).contains(file.name) }
     guard users.isEmpty else {
       throw .inUse(noun: file.kind.rawValue, name: file.name, services: users.map(\.name))

@@ -57,7 +57,9 @@ public struct SwarmNode: SwarmResource {
     throws(SwarmError) -> APIWrite
   {
     var changes = JSONObject()
-    for (key, value) in adding.map({ $0.splitOnce(at: "=") }) { changes[key] = .string(value ?? "") }
+    for (key, value) in adding.map({ $0.splitOnce(at: "=") }) {
+      changes[key] = .string(value ?? "")
+    }
     for key in removing {
       guard labels[key] != nil else { throw .notFound(noun: "label on node \(name)", name: key) }
       changes[key] = .some(.null)

@@ -74,7 +74,9 @@ struct DeploySettings {
 
 extension ComposeField {
   func readChoice(of words: String...) throws(ComposeFinding) -> String {
-    guard words.contains(try text()) else { throw unexpectedValueError(words.joined(separator: " or ")) }
+    guard words.contains(try text()) else {
+      throw unexpectedValueError(words.joined(separator: " or "))
+    }
     return try text()
   }
 }

@@ -22,7 +22,8 @@ struct ServiceOption {
     (self.flag, self.letter, self.path, self.shape, self.help) = (flag, letter, path, shape, help)
   }
 
-  static let all = container + health + deployment + policyOptions("update") + policyOptions("rollback")
+  static let all =
+    container + health + deployment + policyOptions("update") + policyOptions("rollback")
 
   private static let ignored = "ignored; accepted for Docker compatibility"
 

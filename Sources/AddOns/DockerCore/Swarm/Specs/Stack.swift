@@ -18,7 +18,8 @@ public struct Stack: Sendable {
   /// Reads a stack from a project. `contents` has the data of the secrets and configs that are not
   /// external. If `resolvesImages` is false, a node does not pull images that it already has.
   public init(
-    _ name: String, project: Project, contents: [FileObjectReference: Bytes], resolvesImages: Bool = true
+    _ name: String, project: Project, contents: [FileObjectReference: Bytes],
+    resolvesImages: Bool = true
   ) throws {
     try name.validateAsName(of: "stack")
     guard project.name != SwarmMetadata.defaultNamespace else {
@@ -29,7 +30,8 @@ public struct Stack: Sendable {
     for service in project.services {
       findings += try DeploySettings(service).findings
       findings += service.singleNodeFields.map {
-        $0.unsupportedError("the services of a stack can run on different nodes; use `keelson compose`")
+        $0.unsupportedError(
+          "the services of a stack can run on different nodes; use `keelson compose`")
       }
       var spec = SwarmServiceSpec(stack: name, key: service.name, settings: service.field.json)
       for key in Self.ignoredKeys + ["profiles", "env_file"] { spec.settings[key: key] = .null }
@@ -40,7 +42,8 @@ public struct Stack: Sendable {
         spec.definitions[key: section] = project.document[section]?.json ?? .null
       }
       for kind in SwarmSecretOrConfig.Kind.allCases {
-        spec.settings[key: kind.section] = .array(try registerFileMounts(kind, of: service, contents: contents))
+        spec.settings[key: kind.section] = .array(
+          try registerFileMounts(kind, of: service, contents: contents))
       }
       if !resolvesImages { spec.settings[at: "pull_policy"] = "missing" }
       specs.append(spec)

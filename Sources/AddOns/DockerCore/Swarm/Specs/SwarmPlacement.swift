@@ -83,7 +83,9 @@ private struct Constraint {
     let text = try field.text().filter { !$0.isWhitespace }
     isEqual = !text.contains("!=")
     let sides = text.split(separator: isEqual ? "==" : "!=").map(String.init)
-    guard sides.count == 2 else { throw field.unexpectedValueError("ATTRIBUTE==VALUE or ATTRIBUTE!=VALUE") }
+    guard sides.count == 2 else {
+      throw field.unexpectedValueError("ATTRIBUTE==VALUE or ATTRIBUTE!=VALUE")
+    }
     attribute = sides[0]
     value = attribute.contains(".labels.") ? sides[1] : sides[1].lowercased()
     if attribute == "node.role" {

@@ -20,7 +20,9 @@ public struct SwarmServiceSpec: Hashable, Sendable {
   public var forcedCount = 0
 
   public var name: String { stack.map { "\($0)_\(key)" } ?? key }
-  public var namespace: String { stack.map(KubernetesNames.dnsLabel) ?? SwarmMetadata.defaultNamespace }
+  public var namespace: String {
+    stack.map(KubernetesNames.dnsLabel) ?? SwarmMetadata.defaultNamespace
+  }
   public var isGlobal: Bool { settings[at: "deploy.mode"] == "global" }
 
   public var rollsBackOnFailure: Bool {
@@ -99,7 +101,8 @@ extension SwarmServiceSpec {
 
   var record: JSONValue {
     [
-      "stack": .optionalString(stack), "key": .string(key), "settings": settings, "definitions": definitions,
+      "stack": .optionalString(stack), "key": .string(key), "settings": settings,
+      "definitions": definitions,
       "copies": copies, "forced": .integer(forcedCount),
     ]
   }

@@ -49,7 +49,8 @@ extension MarathonCall {
       return app.definition.json[name]?.string?.lowercased().contains(part) == true
     }
     let apps = view.tree.apps(within: group).filter {
-      matchesQueryParameter("id", $0) && matchesQueryParameter("cmd", $0) && selector.matches($0.definition.json["labels"] ?? [:])
+      matchesQueryParameter("id", $0) && matchesQueryParameter("cmd", $0)
+        && selector.matches($0.definition.json["labels"] ?? [:])
     }
     return MarathonResponse([
       "apps": .array(apps.map { report.appJSON($0, embedding: request.embedded) })
@@ -79,7 +80,9 @@ extension MarathonCall {
   private func updateApps() throws(MarathonError) -> MarathonResponse {
     let list = MarathonField(try request.parseBody())
     var draft = history.draft(at: now)
-    for (id, app) in try AppTreeDraft.parseMembers(list, of: .root) { try updateApp(id, by: app, in: &draft) }
+    for (id, app) in try AppTreeDraft.parseMembers(list, of: .root) {
+      try updateApp(id, by: app, in: &draft)
+    }
     try list.throwIfInvalid()
     return try deploy(draft)
   }

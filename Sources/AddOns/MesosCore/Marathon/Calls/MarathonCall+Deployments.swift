@@ -19,7 +19,8 @@ extension MarathonCall {
     }
     deployment.caller = request.caller
     deployment.kills = tasks.map(\.pod.name)
-    deployment.cancels = if let undone { [undone.id] } else { try overriddenDeploymentIDs(by: deployment) }
+    deployment.cancels =
+      if let undone { [undone.id] } else { try overriddenDeploymentIDs(by: deployment) }
     let creation = deployment.createWrite
     guard creation.body.text().utf8.count <= MarathonLimits.deploymentBytesMax else {
       throw MarathonError(
@@ -48,13 +49,16 @@ extension MarathonCall {
     }
     var draft = history.draft(at: now)
     let changed = deployment.changedIDs
-    try draft.restore(from: history.historyUpToDeployment(deployment.number - 1).tree) { changed.contains($0) }
+    try draft.restore(from: history.historyUpToDeployment(deployment.number - 1).tree) {
+      changed.contains($0)
+    }
     return try deploy(draft, undoing: deployment)
   }
 
   /// Returns the IDs of the running deployments that affect any of the same apps. Throws if there
   /// are any, unless the call is forced.
-  private func overriddenDeploymentIDs(by deployment: Deployment) throws(MarathonError) -> [String] {
+  private func overriddenDeploymentIDs(by deployment: Deployment) throws(MarathonError) -> [String]
+  {
     let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }.map(
       \.id)
     guard ids.isEmpty || request.booleanParameter("force") == true else {
@@ -67,7 +71,9 @@ extension MarathonCall {
 
   /// Returns the objects that the deployment will write. Throws if an app ID is reserved or
   /// conflicts with another object.
-  private func objectsToWrite(of deployment: Deployment) throws(MarathonError) -> [AppWorkload.DesiredObject] {
+  private func objectsToWrite(of deployment: Deployment) throws(MarathonError) -> [AppWorkload
+    .DesiredObject]
+  {
     var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
     var objects: [AppWorkload.DesiredObject] = []
     for app in deployment.apps.sorted(by: { $0.key < $1.key }).compactMap(\.value) {

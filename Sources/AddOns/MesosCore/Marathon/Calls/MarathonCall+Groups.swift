@@ -19,7 +19,8 @@ extension MarathonCall {
       return try deploy(draft)
     case ("GET", "versions", nil):
       try view.tree.requireGroup(id)
-      return MarathonResponse(.array(history.groupVersions()[id, default: []].map(JSONValue.marathonTimestamp)))
+      return MarathonResponse(
+        .array(history.groupVersions()[id, default: []].map(JSONValue.marathonTimestamp)))
     case ("GET", "versions", let version?):
       return MarathonResponse(
         report.groupJSON(id, in: try history.groupHistory(id, at: version), describing: \.json))
@@ -58,7 +59,8 @@ extension MarathonCall {
     return try deploy(draft)
   }
 
-  private func rollBackGroup(_ id: PathID, to version: String) throws(MarathonError) -> MarathonResponse
+  private func rollBackGroup(_ id: PathID, to version: String) throws(MarathonError)
+    -> MarathonResponse
   {
     var draft = history.draft(at: now)
     try draft.restore(from: history.groupHistory(id, at: version).tree, where: id.contains)

@@ -15,7 +15,8 @@ extension MarathonCall {
 
   func killTasks(of app: PathID) throws(MarathonError) -> MarathonResponse {
     let host = request.query["host"] ?? "*"
-    return try kill(report.scheduledTasks(of: app).filter { ["*", $0.host, $0.node].contains(host) })
+    return try kill(
+      report.scheduledTasks(of: app).filter { ["*", $0.host, $0.node].contains(host) })
   }
 
   func killTask(_ id: String, of app: PathID) throws(MarathonError) -> MarathonResponse {

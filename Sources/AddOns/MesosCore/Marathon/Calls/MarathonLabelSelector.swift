@@ -23,7 +23,9 @@ struct MarathonLabelSelector {
   init(_ text: String) throws(MarathonError) {
     var rest = Self.tokens(in: text)[...]
     while !rest.isEmpty {
-      guard let term = Self.parseRequirement(from: &rest), rest.isEmpty || rest.popFirst() == .sign(",") else {
+      guard let term = Self.parseRequirement(from: &rest),
+        rest.isEmpty || rest.popFirst() == .sign(",")
+      else {
         throw MarathonError(
           .badRequest,
           "invalid label selector \(text); valid example: a==b,c!=d,e in (f,g),h notin (i),j"
@@ -41,7 +43,9 @@ struct MarathonLabelSelector {
 
   private static func parseRequirement(from rest: inout ArraySlice<Token>) -> LabelRequirement? {
     guard let key = rest.popFirst()?.word else { return nil }
-    guard rest.first != .sign(","), let relation = rest.popFirst() else { return LabelRequirement(key: key) }
+    guard rest.first != .sign(","), let relation = rest.popFirst() else {
+      return LabelRequirement(key: key)
+    }
     switch (relation, rest.popFirst()) {
     case (.sign("="), .sign("=")), (.sign("!"), .sign("=")):
       return rest.popFirst()?.word.map {

@@ -37,9 +37,13 @@ struct AppUpdate {
     return base.replacing(fields)
   }
 
-  private mutating func migrateListField(_ old: String, to new: String, _ convert: (JSONValue) -> JSONValue) {
+  private mutating func migrateListField(
+    _ old: String, to new: String, _ convert: (JSONValue) -> JSONValue
+  ) {
     guard let elements = fields[old]?.array else { return }
-    if fields.arrayMember(new).isEmpty { fields = fields.replacing([new: .array(elements.map(convert))]) }
+    if fields.arrayMember(new).isEmpty {
+      fields = fields.replacing([new: .array(elements.map(convert))])
+    }
     fields = fields.replacing([old: .null])
   }
 }

@@ -3,8 +3,8 @@ import JSON
 
 /// A field of a user's JSON, which records validation errors as it is read.
 ///
-/// An invalid value reads as missing, so that one response lists all errors. `finish` also rejects
-/// every member that was not read, so no field is dropped silently.
+/// An invalid value reads as missing, so that one response lists all errors. `throwIfInvalid` also
+/// rejects every member that was not read, so no field is dropped silently.
 final class MarathonField {
   let path: String
   /// The value, or null if the field is missing.
@@ -104,7 +104,9 @@ final class MarathonField {
     return child
   }
 
-  private func rejectIfWrongType<Value>(_ found: Value?, _ expected: @autoclosure () -> String) -> Value? {
+  private func rejectIfWrongType<Value>(_ found: Value?, _ expected: @autoclosure () -> String)
+    -> Value?
+  {
     if isGiven, found == nil { reject("must be \(expected())") }
     return found
   }

@@ -33,8 +33,10 @@ struct MarathonPlacement: Equatable {
     return [
       "affinity": [
         "nodeAffinity": requiredAffinity(nodes, unless: nodeRequirements.isEmpty),
-        "podAffinity": requiredAffinity(.array(sharedLabels.map(podAffinityTerm)), unless: sharedLabels.isEmpty),
-        "podAntiAffinity": requiredAffinity(.array(uniqueLabels.map(podAffinityTerm)), unless: uniqueLabels.isEmpty),
+        "podAffinity": requiredAffinity(
+          .array(sharedLabels.map(podAffinityTerm)), unless: sharedLabels.isEmpty),
+        "podAntiAffinity": requiredAffinity(
+          .array(uniqueLabels.map(podAffinityTerm)), unless: uniqueLabels.isEmpty),
       ],
       "topologySpreadConstraints": .array(spreadLabels.map { podAffinityTerm($0).replacing(even) }),
     ]
@@ -64,8 +66,12 @@ struct MarathonPlacement: Equatable {
     }
   }
 
-  private mutating func addNodeRequirement(_ label: String, _ relation: JSONValue, _ values: [String]) {
-    nodeRequirements.append(["key": .string(label), "operator": relation, "values": .stringArray(values)])
+  private mutating func addNodeRequirement(
+    _ label: String, _ relation: JSONValue, _ values: [String]
+  ) {
+    nodeRequirements.append([
+      "key": .string(label), "operator": relation, "values": .stringArray(values),
+    ])
   }
 
   /// Parses `a|b` or `(a|b)`. A dot is literal, because users write host names that way.

@@ -70,7 +70,9 @@ struct TaskTemplate: Equatable {
       setEnvironmentVariable("MARATHON_APP_RESOURCE_\(name.uppercased())", "\(value)")
       return value == 0 ? .null : .string("\(max(Int((value * factor).rounded()), 1))\(unit)")
     }
-    let (cpus, memory) = (readQuantity("cpus", times: 1000, unit: "m"), readQuantity("mem", unit: "Mi"))
+    let (cpus, memory) = (
+      readQuantity("cpus", times: 1000, unit: "m"), readQuantity("mem", unit: "Mi")
+    )
     let (disk, gpus) = (readQuantity("disk", unit: "Mi"), readQuantity("gpus", unit: ""))
     setContainerFields([
       "resources": [
@@ -92,8 +94,11 @@ struct TaskTemplate: Equatable {
     setEnvironmentVariable("MESOS_SANDBOX", MarathonVolume.sandbox)
     setEnvironmentVariable("MARATHON_APP_DOCKER_IMAGE", image)
     let labels = app["labels"].members
-    setEnvironmentVariable("MARATHON_APP_LABELS", labels.map(\.name.variableName).joined(separator: " "))
-    for (name, label) in labels { setEnvironmentVariable("MARATHON_APP_LABEL_\(name.variableName)", label.text) }
+    setEnvironmentVariable(
+      "MARATHON_APP_LABELS", labels.map(\.name.variableName).joined(separator: " "))
+    for (name, label) in labels {
+      setEnvironmentVariable("MARATHON_APP_LABEL_\(name.variableName)", label.text)
+    }
     for (_, secret) in app["secrets"].members { _ = secret["source"].required.text }
     for (name, variable) in app["env"].members {
       if variable.value.object != nil, let secret = app.secretName(variable["secret"]) {
@@ -120,10 +125,13 @@ struct TaskTemplate: Equatable {
     for parameter in docker["parameters"].elements {
       let (key, value) = (parameter["key"].required.text ?? "", parameter["value"].text ?? "")
       switch key {
-      case "env": setEnvironmentVariable(value.splitOnce(at: "=").before, value.splitOnce(at: "=").after)
+      case "env":
+        setEnvironmentVariable(value.splitOnce(at: "=").before, value.splitOnce(at: "=").after)
       case "add-host":
-        hostNames[value.splitOnce(at: ":").after, default: []].append(value.splitOnce(at: ":").before)
-      case "cap-add", "cap-drop": capabilities[key.splitOnce(at: "-").after, default: []].append(value)
+        hostNames[value.splitOnce(at: ":").after, default: []].append(
+          value.splitOnce(at: ":").before)
+      case "cap-add", "cap-drop":
+        capabilities[key.splitOnce(at: "-").after, default: []].append(value)
       case "hostname": setPodFields(["hostname": .string(value)])
       case "workdir": setContainerFields(["workingDir": .string(value)])
       case "user": readUser(parameter["value"])
@@ -135,7 +143,9 @@ struct TaskTemplate: Equatable {
       setContainerFields(["securityContext": ["capabilities": [change: .stringArray(names)]]])
     }
     let aliases = hostNames.sorted { $0.key < $1.key }
-    setPodFields(["hostAliases": .array(aliases.map { ["ip": .string($0), "hostnames": .stringArray($1)] })])
+    setPodFields([
+      "hostAliases": .array(aliases.map { ["ip": .string($0), "hostnames": .stringArray($1)] })
+    ])
   }
 
   private mutating func readTerminationSettings(_ app: MarathonField) {
@@ -164,7 +174,9 @@ struct TaskTemplate: Equatable {
     containerFields = JSONMergePatch.apply(fields, to: containerFields)
   }
 
-  private mutating func setPodFields(_ fields: JSONValue) { podFields = podFields.replacing(fields) }
+  private mutating func setPodFields(_ fields: JSONValue) {
+    podFields = podFields.replacing(fields)
+  }
 }
 
 extension String {

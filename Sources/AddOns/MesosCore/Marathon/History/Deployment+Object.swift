@@ -17,7 +17,10 @@ extension Deployment {
       ]
     }
     let groups = groups.sorted { $0.key < $1.key }.map { id, group -> JSONValue in
-      ["id": .optionalString(id), "dependencies": group.map { .stringArray($0.dependencies) } ?? .null]
+      [
+        "id": .optionalString(id),
+        "dependencies": group.map { .stringArray($0.dependencies) } ?? .null,
+      ]
     }
     let spec: JSONValue = [
       "version": .marathonTimestamp(version), "apps": .array(apps), "groups": .array(groups),
@@ -53,7 +56,9 @@ extension Deployment {
       apps[id] = .some(app)
     }
     for entry in spec.arrayMember("groups") {
-      let group = entry["dependencies"]?.array.map { AppGroup(dependencies: $0.compactMap(\.string)) }
+      let group = entry["dependencies"]?.array.map {
+        AppGroup(dependencies: $0.compactMap(\.string))
+      }
       groups[try pathID(entry["id"])] = .some(group)
     }
     steps = try spec.arrayMember("steps").map { step throws(MarathonError) in

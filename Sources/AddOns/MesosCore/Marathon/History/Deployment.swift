@@ -56,7 +56,8 @@ struct Deployment: Equatable {
   /// The representation in `/v2/deployments`.
   var json: JSONValue {
     [
-      "id": .string(id), "version": .marathonTimestamp(version), "affectedApps": .stringArray(apps.keys.sorted()),
+      "id": .string(id), "version": .marathonTimestamp(version),
+      "affectedApps": .stringArray(apps.keys.sorted()),
       "affectedPods": [], "steps": .array(stepsJSON),
       "currentActions": .array(currentActions.map(\.json)),
       "currentStep": .integer(min(stepsDone + 1, steps.count)), "totalSteps": .integer(steps.count),

@@ -72,7 +72,8 @@ struct DeploymentHistory {
   func groupHistory(_ id: PathID, at version: String) throws(MarathonError) -> DeploymentHistory {
     let time = WallTime(rfc3339: version)
     let last = deployments.dropFirst(max(oldCount - 1, 0)).first { $0.version == time }
-    guard let past = last.map({ historyUpToDeployment($0.number) }), past.tree.groups[id] != nil else {
+    guard let past = last.map({ historyUpToDeployment($0.number) }), past.tree.groups[id] != nil
+    else {
       throw .notFound("Group", id, version: version)
     }
     return past
@@ -82,7 +83,8 @@ struct DeploymentHistory {
   /// the rollback of a running deployment.
   var obsolete: [Deployment] {
     let old = deployments.prefix(oldCount)
-    let needed = Self.neededDeploymentNumbers(among: old, for: \.apps).union(Self.neededDeploymentNumbers(among: old, for: \.groups))
+    let needed = Self.neededDeploymentNumbers(among: old, for: \.apps).union(
+      Self.neededDeploymentNumbers(among: old, for: \.groups))
     return old.dropLast().filter { $0.phase != .running && !needed.contains($0.number) }
   }
 

@@ -44,7 +44,8 @@ struct AppWorkload {
         ["accessModes": ["ReadWriteOnce"], "resources": resources])
     }
     if !task.ports.isEmpty {
-      addObject(.services, app.id.objectName, ["selector": selector, "ports": .array(servicePorts)])
+      addObject(
+        .services, app.id.objectName, ["selector": selector, "ports": .array(servicePorts)])
     }
     let spec: JSONValue = [
       "replicas": .integer(app.definition.instances), "selector": ["matchLabels": selector],
@@ -62,7 +63,9 @@ struct AppWorkload {
     return task.volumes.filter { names.insert($0.name).inserted }
   }
 
-  private mutating func addObject(_ collection: FollowedCollection, _ name: String, _ spec: JSONValue) {
+  private mutating func addObject(
+    _ collection: FollowedCollection, _ name: String, _ spec: JSONValue
+  ) {
     let spec = spec.canonical
     let annotations: JSONValue = [
       MetadataKey.id: .optionalString(app.id), MetadataKey.digest: .string(spec.text().digest),
@@ -89,7 +92,9 @@ struct AppWorkload {
   private func podTemplate(defaultImage: String) -> JSONValue {
     // Placement constraints apply only among the tasks of one version. Otherwise UNIQUE would block
     // an upgrade.
-    let labels = selector.replacing([MetadataKey.version: .optionalString(app.taskVersion.milliseconds)])
+    let labels = selector.replacing([
+      MetadataKey.version: .optionalString(app.taskVersion.milliseconds)
+    ])
     let ports = task.ports.map { "\($0.container)" }.joined(separator: ",")
     let sandbox: JSONValue = ["name": "sandbox", "emptyDir": [:]]
     let spec: JSONValue = [
@@ -101,7 +106,9 @@ struct AppWorkload {
     return [
       "metadata": [
         "labels": labels,
-        "annotations": [MetadataKey.id: .optionalString(app.id), MetadataKey.ports: .string(ports)],
+        "annotations": [
+          MetadataKey.id: .optionalString(app.id), MetadataKey.ports: .string(ports),
+        ],
       ],
       "spec": spec.replacing(task.podFields).replacing(task.placement.podFields(peers: labels)),
     ]

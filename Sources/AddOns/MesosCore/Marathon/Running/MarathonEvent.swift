@@ -46,7 +46,9 @@ extension MarathonJSONRenderer {
       let before = removed.removeValue(forKey: task.pod.name)
       let failure =
         task.state != .killing && task.failure?.time != before?.failure?.time ? task.failure : nil
-      if let failure { events.append(statusUpdateEvent(of: task, to: "TASK_FAILED", failure.message)) }
+      if let failure {
+        events.append(statusUpdateEvent(of: task, to: "TASK_FAILED", failure.message))
+      }
       if task.state != before?.state || failure != nil {
         events.append(statusUpdateEvent(of: task, to: task.state.rawValue))
       }
@@ -57,10 +59,13 @@ extension MarathonJSONRenderer {
         events.append(MarathonEvent("health_status_changed_event", fields))
       }
     }
-    return events + removed.sorted { $0.key < $1.key }.map { statusUpdateEvent(of: $1, to: "TASK_KILLED") }
+    return events
+      + removed.sorted { $0.key < $1.key }.map { statusUpdateEvent(of: $1, to: "TASK_KILLED") }
   }
 
-  private func statusUpdateEvent(of task: AppTask, to state: String, _ message: String = "") -> MarathonEvent {
+  private func statusUpdateEvent(of task: AppTask, to state: String, _ message: String = "")
+    -> MarathonEvent
+  {
     let fields = identityFields(of: task).replacing(addressFields(of: task))
     return MarathonEvent(
       "status_update_event",
@@ -79,7 +84,9 @@ extension Deployment {
         ])
     }
     let changes = Set(apps.keys.map(\.parent)).union(groups.keys).sorted().map {
-      MarathonEvent("group_change_success", ["groupId": .optionalString($0), "version": .marathonTimestamp(version)])
+      MarathonEvent(
+        "group_change_success",
+        ["groupId": .optionalString($0), "version": .marathonTimestamp(version)])
     }
     return posts + changes + stepEvent("deployment_info", at: 0)
   }

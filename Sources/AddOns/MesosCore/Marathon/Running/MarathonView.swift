@@ -63,7 +63,8 @@ struct MarathonView {
 }
 
 extension FollowedCollection {
-  static let history = Self("keelson.dev/v1", "MarathonDeployment", namespace: MarathonController.namespace)
+  static let history = Self(
+    "keelson.dev/v1", "MarathonDeployment", namespace: MarathonController.namespace)
   static let workloads = Self("apps/v1", "Deployment", namespace: MarathonController.namespace)
   static let services = Self("v1", "Service", namespace: MarathonController.namespace)
   static let claims = Self("v1", "PersistentVolumeClaim", namespace: MarathonController.namespace)

@@ -13,7 +13,8 @@ struct FreeNodeCapacity {
 
   /// Returns the nodes whose free capacity may be offered now, sorted by name.
   static func offerableNodes(
-    in cluster: OffersClusterSnapshot, pods: [ObservedPod], beside frameworks: [Framework], now: WallTime
+    in cluster: OffersClusterSnapshot, pods: [ObservedPod], beside frameworks: [Framework],
+    now: WallTime
   ) -> [FreeNodeCapacity] {
     var capacities = cluster.openNodes.mapValues { meta, info in
       FreeNodeCapacity(node: meta, free: Resources(info.allocatable), podsLeft: info.podsMax)

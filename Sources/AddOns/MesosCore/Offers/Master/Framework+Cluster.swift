@@ -17,7 +17,9 @@ extension Framework {
   }
 
   /// Returns the offer in its next stage, or nil if it has ended.
-  private mutating func advancedOffer(_ offer: Offer, in cluster: OffersClusterSnapshot, now: WallTime)
+  private mutating func advancedOffer(
+    _ offer: Offer, in cluster: OffersClusterSnapshot, now: WallTime
+  )
     -> Offer?
   {
     let pod = cluster.reservations[offer.id]

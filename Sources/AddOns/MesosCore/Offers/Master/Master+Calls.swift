@@ -68,13 +68,16 @@ extension Master {
     let streamID = random.uniqueDNSLabel(after: "stream")
     effects.append(.beginStream(call, streamID: streamID))
     guard let known else { return failStream(call, of: id, Self.removed, now: now) }
-    if let former = known.subscription { failStream(former.call, of: id, Self.failedOver, now: now) }
+    if let former = known.subscription {
+      failStream(former.call, of: id, Self.failedOver, now: now)
+    }
     frameworks[id]?.info = info
     frameworks[id]?.connect(.init(call: call, streamID: streamID, heartbeatTime: now), now: now)
   }
 
   /// Returns the framework's stream, and throws unless the caller is its subscriber.
-  private func subscriberStream(of id: String, named streamID: String?, for user: String) throws(CallError)
+  private func subscriberStream(of id: String, named streamID: String?, for user: String)
+    throws(CallError)
     -> CallID
   {
     guard let subscription = try framework(id, for: user)?.subscription else {

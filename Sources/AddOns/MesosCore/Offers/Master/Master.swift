@@ -88,7 +88,9 @@ public struct Master: Controller {
   }
 
   /// Updates one framework and sends its events, or removes it if it has been torn down.
-  private mutating func updateFramework(_ id: String, in cluster: OffersClusterSnapshot, now: WallTime) {
+  private mutating func updateFramework(
+    _ id: String, in cluster: OffersClusterSnapshot, now: WallTime
+  ) {
     guard var framework = frameworks.removeValue(forKey: id) else { return }
     if case .disconnected(let teardownTime) = framework.connection, teardownTime <= now { return }
     let stream = framework.subscription?.call
@@ -104,12 +106,14 @@ public struct Master: Controller {
 
   /// Creates offers for the free resources. Returns the times at which recently created pods stop
   /// preventing offers.
-  private mutating func createOffers(in cluster: OffersClusterSnapshot, now: WallTime) -> [WallTime] {
+  private mutating func createOffers(in cluster: OffersClusterSnapshot, now: WallTime) -> [WallTime]
+  {
     let all = Array(frameworks.values)
     var allocator = OfferAllocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))
     guard !allocator.candidates.isEmpty else { return [] }
     let pods = cluster.pods().filter { !$0.info.isTerminal }
-    for capacity in FreeNodeCapacity.offerableNodes(in: cluster, pods: pods, beside: all, now: now) {
+    for capacity in FreeNodeCapacity.offerableNodes(in: cluster, pods: pods, beside: all, now: now)
+    {
       let (node, resources) = (capacity.node, capacity.free.offerable)
       guard let id = allocator.chooseFramework(resources, on: node.name) else { continue }
       let offer = Offer(

@@ -49,7 +49,8 @@ extension SchedulerCall.Action {
     switch type {
     case "ACCEPT", "DECLINE":
       self = .accept(
-        offers: try body["offer_ids"].readRepeated().map { id throws(CallError) in try id.readID() },
+        offers: try body["offer_ids"].readRepeated().map { id throws(CallError) in try id.readID()
+        },
         tasks: try Self.tasksToLaunch(of: body["operations"]),
         refuseSeconds: try body["filters"]["refuse_seconds"].readSeconds(default: 5))
     case "REVIVE": self = .revive

@@ -18,7 +18,9 @@ enum SchedulerEvent {
       let interval = JSONValue.integer(OfferLimits.heartbeatSeconds)
       return [
         "type": "SUBSCRIBED",
-        "subscribed": ["framework_id": .mesosID(framework), "heartbeat_interval_seconds": interval],
+        "subscribed": [
+          "framework_id": .mesosID(framework), "heartbeat_interval_seconds": interval,
+        ],
       ]
     case .offers(let offers, let role):
       let list = offers.map { $0.json(for: framework, role: role) }
@@ -30,7 +32,8 @@ enum SchedulerEvent {
       }
       let fields: JSONValue = [
         "task_id": .mesosID(task), "state": .string(status.state.rawValue),
-        "reason": .optionalString(status.reason?.rawValue), "message": .optionalString(status.message),
+        "reason": .optionalString(status.reason?.rawValue),
+        "message": .optionalString(status.message),
         "source": uuid == nil ? "SOURCE_MASTER" : "SOURCE_EXECUTOR", "uuid": .optionalString(uuid),
         "agent_id": node.map(JSONValue.mesosID) ?? .null, "container_status": network ?? .null,
         "timestamp": .ratio(now.milliseconds, per: 1000),

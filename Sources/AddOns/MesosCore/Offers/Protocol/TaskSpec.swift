@@ -31,7 +31,8 @@ struct TaskSpec {
     alwaysPulls = docker["force_pull_image"].isSet
     (command, arguments) = try Self.commandLine(task["command"], isDocker: docker.isSet)
     environment = try task["command"]["environment"]["variables"].readRepeated().map {
-      variable throws(CallError) in (try variable["name"].readName(), try variable["value"].string())
+      variable throws(CallError) in
+      (try variable["name"].readName(), try variable["value"].string())
     }
     let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
     let seconds = grace.isSet ? try grace.readNumber() / 1e9 : 3

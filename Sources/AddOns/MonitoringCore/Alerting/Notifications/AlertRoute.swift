@@ -29,7 +29,8 @@ struct AlertRoute: Sendable {
   {
     receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
     guard receivers.contains(receiver) else {
-      throw field["receiver"].error("\(GoStringFormatting.quoted(receiver)) is not defined in spec.receivers")
+      throw field["receiver"].error(
+        "\(GoStringFormatting.quoted(receiver)) is not defined in spec.receivers")
     }
     repeatMilliseconds =
       field["repeatInterval"].milliseconds(atLeast: 1000, errors: &errors)

@@ -40,10 +40,14 @@ struct EmailMessage: Sendable {
         continue
       }
       headers[name] = MessageFieldTemplate(
-        header["value"], default: name == "subject" ? MessageFieldTemplate.title : "", errors: &errors)
+        header["value"], default: name == "subject" ? MessageFieldTemplate.title : "",
+        errors: &errors)
     }
     parts = [
-      ("plain", MessageFieldTemplate(field["text"], default: MessageFieldTemplate.details, errors: &errors))
+      (
+        "plain",
+        MessageFieldTemplate(field["text"], default: MessageFieldTemplate.details, errors: &errors)
+      )
     ]
     if !field["html"].text.isEmpty {
       parts.append(
@@ -64,13 +68,16 @@ struct EmailMessage: Sendable {
       ]
     for (name, text) in headers.sorted(by: { $0.key < $1.key }) {
       lines.append(
-        "\(name.prefix(1).uppercased())\(name.dropFirst()): \(Self.encodedHeaderValue(text.expand(message)))")
+        "\(name.prefix(1).uppercased())\(name.dropFirst()): \(Self.encodedHeaderValue(text.expand(message)))"
+      )
     }
     lines += ["Content-Type: multipart/alternative; boundary=part", ""]
     for (subtype, template) in parts {
       let text = Array(
-        template.expand(message, escape: MessageFieldTemplate.htmlEscaper(subtype == "html" ? "&<>\"'" : ""))
-          .utf8)
+        template.expand(
+          message, escape: MessageFieldTemplate.htmlEscaper(subtype == "html" ? "&<>\"'" : "")
+        )
+        .utf8)
       lines += [
         "--part", "Content-Type: text/\(subtype); charset=utf-8",
         "Content-Transfer-Encoding: base64", "",

@@ -77,7 +77,9 @@ struct Notifier: Sendable {
 
   /// Handles the result of a notification. Only the first of consecutive failures returns a
   /// warning.
-  mutating func handleDeliveryResult(_ integration: ReceiverIntegration, _ result: ReceiverIntegration.DeliveryResult, now: Int64)
+  mutating func handleDeliveryResult(
+    _ integration: ReceiverIntegration, _ result: ReceiverIntegration.DeliveryResult, now: Int64
+  )
     -> AlertingWarning?
   {
     func warning(_ text: String) -> AlertingWarning {
@@ -103,7 +105,8 @@ struct Notifier: Sendable {
     case .status(let status): reason = "the webhook returned HTTP status \(status)"
     case .failure(let text): reason = text
     }
-    let isFirst = outboxes[integration.key]?.recordFailure(reason, retryAfter: retryAfter, now: now) == true
+    let isFirst =
+      outboxes[integration.key]?.recordFailure(reason, retryAfter: retryAfter, now: now) == true
     return isFirst ? warning("\(reason); the notification will be retried") : nil
   }
 }

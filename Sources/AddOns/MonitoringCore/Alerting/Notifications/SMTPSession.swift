@@ -32,7 +32,9 @@ public struct SMTPSession: Sendable {
   /// Returns nil while the server's reply is incomplete.
   public mutating func receive(_ bytes: Bytes) -> Action? {
     input += bytes.array
-    guard input.count <= Self.replyBytesMax else { return failureAction("sent a reply that is too long") }
+    guard input.count <= Self.replyBytesMax else {
+      return failureAction("sent a reply that is too long")
+    }
     guard input.last == 0x0A else { return nil }
     let lines = input.split { $0 == 0x0A || $0 == 0x0D }
     guard let last = lines.last, last.dropFirst(3).first != UInt8(ascii: "-") else { return nil }
@@ -54,7 +56,8 @@ public struct SMTPSession: Sendable {
       return startsTLS ? .startTLS(thenSend: hello) : .send(hello)
     case .hello:
       let words = lines.dropFirst().flatMap { $0.dropFirst(4).split(separator: 0x20) }
-      return beginTransaction(extensions: Set(words.map { String(decoding: $0, as: UTF8.self).uppercased() }))
+      return beginTransaction(
+        extensions: Set(words.map { String(decoding: $0, as: UTF8.self).uppercased() }))
     case .commands: return sendNextCommand()
     case .message: return .finish(.delivered)
     }

@@ -3,7 +3,8 @@ import JSON
 /// The templates of a `slackConfigs` entry, which produce the request that Alertmanager sends.
 struct SlackMessage: Sendable {
   private var texts: [String: MessageFieldTemplate] = [:]
-  private var fields: [(title: MessageFieldTemplate, value: MessageFieldTemplate, isShort: Bool)] = []
+  private var fields: [(title: MessageFieldTemplate, value: MessageFieldTemplate, isShort: Bool)] =
+    []
   private let linksNames: Bool
 
   /// The field names in Slack's API, by their names in the configuration.
@@ -17,7 +18,8 @@ struct SlackMessage: Sendable {
   ]
   private static let markup: Set = ["title", "pretext", "text", "fallback", "footer"]
   private static let defaults = [
-    "title": MessageFieldTemplate.title, "fallback": MessageFieldTemplate.title, "text": MessageFieldTemplate.details,
+    "title": MessageFieldTemplate.title, "fallback": MessageFieldTemplate.title,
+    "text": MessageFieldTemplate.details,
     "color": #"{{ if eq .Status "firing" }}danger{{ else }}good{{ end }}"#,
   ]
 

@@ -42,7 +42,9 @@ public struct GroupEvaluation: Sendable {
     return Outcome(groupKey: group.key, state: state, samples: source.samples)
   }
 
-  private func evaluate(_ rule: MonitoringRule, alerts: inout [Alert], over source: OverlaySeriesSource)
+  private func evaluate(
+    _ rule: MonitoringRule, alerts: inout [Alert], over source: OverlaySeriesSource
+  )
     throws
     -> [(labels: Labels, value: Double)]
   {
@@ -102,7 +104,9 @@ public struct GroupEvaluation: Sendable {
     }
   }
 
-  private func evaluateVector(of query: Query, over source: OverlaySeriesSource) throws -> [TimeSeries] {
+  private func evaluateVector(of query: Query, over source: OverlaySeriesSource) throws
+    -> [TimeSeries]
+  {
     switch try query.evaluate(at: queryTime, over: source) {
     case .vector(let vector): vector
     case .scalar(let value):

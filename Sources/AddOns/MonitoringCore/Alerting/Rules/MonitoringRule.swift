@@ -67,9 +67,11 @@ struct MonitoringRule: Sendable {
   }
 
   private static func checkLabelNames(of labels: JSONField) throws(JSONFieldError) {
-    for name in labels.names where !Labels.isValidUnquoted(name: name) || name == Labels.metricName {
+    for name in labels.names where !Labels.isValidUnquoted(name: name) || name == Labels.metricName
+    {
       throw labels.error(
-        "\(GoStringFormatting.quoted(name)) is not a valid label name; use letters, digits and underscores")
+        "\(GoStringFormatting.quoted(name)) is not a valid label name; use letters, digits and underscores"
+      )
     }
   }
 

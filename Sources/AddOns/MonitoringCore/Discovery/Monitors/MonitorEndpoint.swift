@@ -31,7 +31,9 @@ struct MonitorEndpoint {
   {
     var template = try targetTemplate()
     try credentials.applyToSettings(&template.settings)
-    let all = try selectObjects(from: candidates.objects(role)).flatMap { candidates.candidatesOf($0, as: role) }
+    let all = try selectObjects(from: candidates.objects(role)).flatMap {
+      candidates.candidatesOf($0, as: role)
+    }
     let chosen = all.filter(matchesPort)
     guard all.isEmpty || !chosen.isEmpty else {
       throw DiscoveryError(
@@ -45,7 +47,9 @@ struct MonitorEndpoint {
 
   // MARK: - Selection
 
-  private func selectObjects(from objects: [ClusterObject]) throws(DiscoveryError) -> [ClusterObject] {
+  private func selectObjects(from objects: [ClusterObject]) throws(DiscoveryError)
+    -> [ClusterObject]
+  {
     let selector: LabelSelector
     do {
       selector = try LabelSelector(json: monitor.spec["selector"])
@@ -66,7 +70,9 @@ struct MonitorEndpoint {
   }
 
   private func matchesPort(_ candidate: ScrapeCandidate) -> Bool {
-    if role == .service, !json.stringAtPath("port").isEmpty { return candidate.servicePortName == portName }
+    if role == .service, !json.stringAtPath("port").isEmpty {
+      return candidate.servicePortName == portName
+    }
     return ["", candidate.port, candidate.containerPort.name].contains(portName)
   }
 
@@ -108,7 +114,8 @@ struct MonitorEndpoint {
     let intervals = ScrapeSettings.intervals
     let interval = try Duration.parse(json.stringAtPath("interval"), of: "interval", in: intervals)
     let timeout = try Duration.parse(
-      json.stringAtPath("scrapeTimeout"), of: "scrapeTimeout", in: .milliseconds(1)...intervals.upperBound)
+      json.stringAtPath("scrapeTimeout"), of: "scrapeTimeout",
+      in: .milliseconds(1)...intervals.upperBound)
     var settings = ScrapeSettings(interval: interval ?? defaultInterval)
     settings.timeout = timeout ?? settings.timeout
     settings.honorsLabels = json["honorLabels"]?.bool ?? false
@@ -136,7 +143,9 @@ struct MonitorEndpoint {
 
   /// The fields that have no effect. The first endpoint also reports those of the monitor itself.
   var unsupportedFields: [String] {
-    func fieldPathsOther(than known: Set<String>, in object: JSONValue?, at path: String) -> [String] {
+    func fieldPathsOther(than known: Set<String>, in object: JSONValue?, at path: String)
+      -> [String]
+    {
       let names = (object?.object?.members ?? []).map(\.name)
       return names.filter { !known.contains($0) }.map { "\(path).\($0)" }
     }

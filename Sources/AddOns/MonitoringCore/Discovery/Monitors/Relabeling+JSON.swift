@@ -2,7 +2,9 @@ import JSON
 
 extension Relabeling {
   /// Reads `relabelings` or `metricRelabelings` of a monitor's endpoint.
-  static func parseList(_ name: String, in endpoint: JSONValue) throws(DiscoveryError) -> [Relabeling] {
+  static func parseList(_ name: String, in endpoint: JSONValue) throws(DiscoveryError)
+    -> [Relabeling]
+  {
     try endpoint.arrayAtPath(name).enumerated().map { index, step throws(DiscoveryError) in
       try Relabeling(step, at: "\(name)[\(index)]")
     }

@@ -3,7 +3,8 @@ import Objects
 
 extension StateMetrics {
   mutating func add(namespace: CoreV1.Namespace) {
-    beginObject(namespace.metadata, kind: "namespace", identity: [("namespace", namespace.metadata.name)])
+    beginObject(
+      namespace.metadata, kind: "namespace", identity: [("namespace", namespace.metadata.name)])
     add("status_phase", label: ("phase", namespace.status.phase), among: ["Active", "Terminating"])
   }
 
@@ -24,7 +25,8 @@ extension StateMetrics {
     }
     addSeries("spec_unschedulable", isTrue: spec.unschedulable)
     for taint in spec.taints {
-      addSeries("spec_taint", [("key", taint.key), ("value", taint.value), ("effect", taint.effect)])
+      addSeries(
+        "spec_taint", [("key", taint.key), ("value", taint.value), ("effect", taint.effect)])
     }
     add("status_capacity", resources: status.capacity)
     add("status_allocatable", resources: status.allocatable)

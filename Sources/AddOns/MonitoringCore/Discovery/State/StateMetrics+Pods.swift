@@ -22,7 +22,9 @@ extension StateMetrics {
     let conditions = status.conditions
     add("status_ready", condition: conditions["Ready"])
     add("status_scheduled", condition: conditions["PodScheduled"])
-    if conditions["PodScheduled"]?.status.lowercased() == "false" { addSeries("status_unschedulable") }
+    if conditions["PodScheduled"]?.status.lowercased() == "false" {
+      addSeries("status_unschedulable")
+    }
     if !status.reason.isEmpty { addSeries("status_reason", [("reason", status.reason)]) }
     for container in spec.containers {
       let labels = [("container", container.name), node]

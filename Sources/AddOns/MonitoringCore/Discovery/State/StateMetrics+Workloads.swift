@@ -70,7 +70,8 @@ extension StateMetrics {
   mutating func add(cronJob: BatchV1.CronJob) {
     let (spec, status) = (cronJob.spec, cronJob.status)
     beginObject(cronJob.metadata, kind: "cronjob")
-    addSeries("info", [("schedule", spec.schedule), ("concurrency_policy", spec.concurrencyPolicy)])
+    addSeries(
+      "info", [("schedule", spec.schedule), ("concurrency_policy", spec.concurrencyPolicy)])
     addSeries("spec_suspend", isTrue: spec.suspend == true)
     addSeries("status_active", value: Double(status.active.count))
     addSeries("status_last_schedule_time", time: status.lastScheduleTime)

@@ -90,7 +90,8 @@ public struct StateMetrics {
         resource.hasPrefix($0)
       }
       let unit = resource == "cpu" ? "core" : isBytes ? "byte" : "integer"
-      addSeries(name, labels + [("resource", resource.asLabelName), ("unit", unit)], quantity: quantity)
+      addSeries(
+        name, labels + [("resource", resource.asLabelName), ("unit", unit)], quantity: quantity)
     }
   }
 

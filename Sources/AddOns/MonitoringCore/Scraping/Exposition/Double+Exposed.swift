@@ -3,7 +3,9 @@ import Base
 extension Double {
   /// Reads a sample's value: a decimal number with or without an exponent, `NaN`, or `±Inf`.
   init?(exposed text: ArraySlice<UInt8>) {
-    guard let value = Self.parseShortDecimal(text) ?? Self.parseGeneralNumber(text) else { return nil }
+    guard let value = Self.parseShortDecimal(text) ?? Self.parseGeneralNumber(text) else {
+      return nil
+    }
     self = value
   }
 

@@ -1,6 +1,6 @@
 /// Reads a scrape response line by line, in the Prometheus text format 0.0.4 or in OpenMetrics 1.0.
 ///
-/// It only finds the end of each series' text. `SeriesText` parses the labels, once for each
+/// It only finds the end of each series' text. `SeriesLabelParser` parses the labels, once for each
 /// series.
 struct ExpositionReader {
   private let page: [UInt8]

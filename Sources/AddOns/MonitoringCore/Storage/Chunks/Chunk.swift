@@ -85,7 +85,8 @@ struct Chunk {
     }
   }
 
-  private static func readRuns(from reader: inout FieldReader) throws(FormatError) -> [TimeStepRun] {
+  private static func readRuns(from reader: inout FieldReader) throws(FormatError) -> [TimeStepRun]
+  {
     try reader.readList { reader throws(FormatError) in
       let step = try reader.readNumber(atMost: timeMax)
       return TimeStepRun(step: Int64(step), count: try reader.readNumber(atMost: samplesMax))

@@ -59,7 +59,10 @@ struct ValueCodec {
     restart(in: unit, at: count)
     let name = BitString(value: UInt64(unit.code), count: SampleValueUnit.codeBits)
     let width = BitString(value: UInt64(count.zigzag.width), count: Self.widthBits)
-    return (Self.changed + .eliasGammaCode(Self.newUnit) + name + width, .bitsBelowHighest(of: count.zigzag))
+    return (
+      Self.changed + .eliasGammaCode(Self.newUnit) + name + width,
+      .bitsBelowHighest(of: count.zigzag)
+    )
   }
 
   private mutating func restart(in unit: SampleValueUnit, at count: Int64) {

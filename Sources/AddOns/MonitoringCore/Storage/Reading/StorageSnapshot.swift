@@ -61,7 +61,8 @@ public struct StorageSnapshot: SeriesSource, Sendable {
   }
 
   private func forEachChunkLocation(
-    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>, _ visit: (Labels, ChunkLocation) -> Void
+    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
+    _ visit: (Labels, ChunkLocation) -> Void
   ) {
     var search = BlockSearch(matchers, reader: reader)
     for (index, block) in blocks.enumerated() where block.times.overlaps(times) {
@@ -74,7 +75,9 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     }
   }
 
-  private func read(_ part: ChunkLocation, in times: ClosedRange<Int64>, into samples: inout [Sample])
+  private func read(
+    _ part: ChunkLocation, in times: ClosedRange<Int64>, into samples: inout [Sample]
+  )
     throws(FormatError)
   {
     switch part {

@@ -18,7 +18,9 @@ struct ClaimRestore {
   init?(_ values: FlagValues) throws {
     (claims, self.values) = (try ClaimName.parse(values.repeatedValues("claim")), values)
     guard !claims.isEmpty else {
-      if values.source(of: "node") == .commandLine { throw InvalidFlagError("--node requires --claim") }
+      if values.source(of: "node") == .commandLine {
+        throw InvalidFlagError("--node requires --claim")
+      }
       return nil
     }
     let others = [

@@ -75,7 +75,8 @@ struct ClaimTransfer {
 
   private static func isEphemeral(_ claim: ClaimName, in store: HostStore) async throws -> Bool {
     let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
-    return try await DirectObjectClient(client: store.client).object(key)?.meta.controller?.kind == "Pod"
+    return try await DirectObjectClient(client: store.client).object(key)?.meta.controller?.kind
+      == "Pod"
   }
 
   /// Returns a client for a node that is connected and responds.
@@ -211,7 +212,9 @@ struct ClaimTransfer {
     for item in items {
       do {
         try await updateVolume(item) { volume in
-          if let node = volume.node, !onlyOwn || volume.transfer == id { volume.assignNode(to: node) }
+          if let node = volume.node, !onlyOwn || volume.transfer == id {
+            volume.assignNode(to: node)
+          }
         }
       } catch {
         failure = error
@@ -220,7 +223,9 @@ struct ClaimTransfer {
     if let failure { throw failure }
   }
 
-  private func updateVolume(_ item: ClaimMove, _ change: (inout ProvisionedVolume) -> Void) async throws {
+  private func updateVolume(_ item: ClaimMove, _ change: (inout ProvisionedVolume) -> Void)
+    async throws
+  {
     while true {
       var volume = try await currentVolume(item)
       change(&volume)
@@ -249,7 +254,8 @@ struct ClaimTransfer {
       advice: "scale its workload to 0, then run the command again")
   }
 
-  private func relocateVolume(_ item: ClaimMove, to data: NodeDirectory.RestoredVolume) async throws {
+  private func relocateVolume(_ item: ClaimMove, to data: NodeDirectory.RestoredVolume) async throws
+  {
     try await VolumeRelocation(
       volume: item.volume.name, node: item.target, data: data, steps: steps, transfer: id
     ).run(objects)

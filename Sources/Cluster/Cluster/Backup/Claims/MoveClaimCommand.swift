@@ -15,7 +15,9 @@ extension Command {
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       let claims = try ClaimName.parse(values.operands)
       guard !claims.isEmpty else { throw InvalidFlagError("expected a PVC, as NAMESPACE/NAME") }
-      guard let node = values.givenText("node") else { throw InvalidFlagError("--node is required") }
+      guard let node = values.givenText("node") else {
+        throw InvalidFlagError("--node is required")
+      }
       try plan.requireControlPlane()
       let (access, steps) = (
         StoreAccess(plan: plan, directory: directory, loop: loop), StepPrinter()
@@ -30,7 +32,8 @@ extension Command {
           items.filter { $0.source != node }, items.filter { $0.source == node }
         )
         if !moving.isEmpty {
-          try await makeTransfer(of: moving.map(\.claim)).moveClaims(isConfirmed: values.boolean("yes"))
+          try await makeTransfer(of: moving.map(\.claim)).moveClaims(
+            isConfirmed: values.boolean("yes"))
         }
         try await makeTransfer(of: staying.map(\.claim)).unblockVolumes(onlyOwn: false)
         for item in staying {

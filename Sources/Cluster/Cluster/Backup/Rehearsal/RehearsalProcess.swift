@@ -5,7 +5,7 @@ import JSON
 import Linux
 import NodeAgent
 
-/// The process that runs a `Rehearsal` in its own network and mount namespaces.
+/// The process that runs a `RestoreRehearsal` in its own network and mount namespaces.
 ///
 /// Its files are in a tmpfs, and each process dies with its parent. The kernel therefore removes
 /// everything even after SIGKILL, and no decrypted data is written to a file on disk.
@@ -27,7 +27,8 @@ enum RehearsalProcess {
     guard let unshare = Process.findExecutable("unshare", path: SubprocessResult.searchPath) else {
       return RehearsalResult(.skipped, "unshare was not found; install the util-linux package")
     }
-    let secret = try Files.makeSealedExecutable(source.passphrase?.contents ?? Bytes(), named: "passphrase")
+    let secret = try Files.makeSealedExecutable(
+      source.passphrase?.contents ?? Bytes(), named: "passphrase")
     defer { extendLifetime(secret) }
     let executable = try Files.open("/proc/self/exe", .read)
     defer { extendLifetime(executable) }

@@ -56,7 +56,9 @@ final class RehearsalServers {
     let table = try DerivedClusterFiles(directory: directory).writeAll(program: "/proc/self/exe")
     for row in plan.members.compactMap({ table[$0.name] }) {
       let member = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-      try await member.closingAfter { try await startProcess(row) { (try? await member.records()) != nil } }
+      try await member.closingAfter {
+        try await startProcess(row) { (try? await member.records()) != nil }
+      }
     }
     for server in plan.apiServers {
       guard let row = table[server.name] else { continue }

@@ -33,7 +33,9 @@ struct ClusterRestore {
     let lock = try initialStart.acquireLock()
     let existing = try existingPlan()
     var observed = RestoreObservation(manifest: archive.manifest, now: Machine.wallTime())
-    (observed.existingCluster, observed.journal) = (existing?.token, try directory.readRestoreJournal())
+    (observed.existingCluster, observed.journal) = (
+      existing?.token, try directory.readRestoreJournal()
+    )
     guard existing == nil || existing?.token == archive.manifest.cluster else {
       throw RestoreRejection.otherCluster
     }
@@ -73,7 +75,8 @@ struct ClusterRestore {
     let start = try makeClusterStart(isStoreOnly: target.plan.isStoreOnly)
     switch step {
     case .confirm: try askForConfirmation()
-    case .prepareStore: try store.stageMemberData(currentRevision: await currentRevision(of: existing))
+    case .prepareStore:
+      try store.stageMemberData(currentRevision: await currentRevision(of: existing))
     case .stopCluster:
       try existing.map { ClusterStop(plan: $0, directory: directory, steps: steps) }?.run()
     case .writeJournal(let journal):

@@ -78,7 +78,9 @@ struct HostListRestore {
       return !node.isEmpty && !nodes.contains(node)
     }
     for pod in orphans { try await access.delete(pod: pod, graceSeconds: 0) }
-    if !orphans.isEmpty { start.steps.printStep("pods", "deleted \(orphans.count) on removed Nodes") }
+    if !orphans.isEmpty {
+      start.steps.printStep("pods", "deleted \(orphans.count) on removed Nodes")
+    }
   }
 
   /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.

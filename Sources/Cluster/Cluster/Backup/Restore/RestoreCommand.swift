@@ -86,7 +86,9 @@ extension Command {
 }
 
 extension RestoreTarget {
-  fileprivate func nextStepsLines(_ archive: BackupArchive, in directory: ClusterDirectory) -> [String] {
+  fileprivate func nextStepsLines(_ archive: BackupArchive, in directory: ClusterDirectory)
+    -> [String]
+  {
     var lines: [String] = []
     if !plan.isStoreOnly {
       lines += ["To use kubectl:", "  export KUBECONFIG=\(directory.kubeconfig.shellWord)"]

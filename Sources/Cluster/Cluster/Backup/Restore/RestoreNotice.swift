@@ -34,7 +34,9 @@ struct RestoreNotice {
       return response["isOtherCluster"]?.bool != false
     }
     for case (let address, true) in zip(replaced.addresses, conflicts) {
-      try directory.updateRestoreConflict { $0.recordOtherCluster(at: address, now: Machine.wallTime()) }
+      try directory.updateRestoreConflict {
+        $0.recordOtherCluster(at: address, now: Machine.wallTime())
+      }
     }
     return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
@@ -48,7 +50,9 @@ struct RestoreNotice {
     else { return false }
     // A rejoining host has no data until its member has been added to the store, so the member is
     // checked only if there is data.
-    let hasData = plan.members.contains { MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists }
+    let hasData = plan.members.contains {
+      MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists
+    }
     let response = try await BootstrapClient(directory: directory, loop: loop)
       .callAnyServer(
         .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
@@ -61,7 +65,9 @@ struct RestoreNotice {
     // With a single CA, a node could use its serving certificate to impersonate a control plane
     // host.
     if hasServed || plan.hasSingleCA {
-      try directory.updateRestoreConflict { $0.recordOtherCluster(at: address, now: Machine.wallTime()) }
+      try directory.updateRestoreConflict {
+        $0.recordOtherCluster(at: address, now: Machine.wallTime())
+      }
       return true
     }
     let advice = isReplaced ? "see 'keelson status'" : "run 'keelson up --server \(address)'"

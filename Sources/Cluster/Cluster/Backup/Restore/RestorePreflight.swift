@@ -54,7 +54,8 @@ struct RestorePreflight {
   /// ARP also finds a host behind an IP firewall.
   func checkAddresses(isForced: Bool) throws {
     guard let membership = target.plan.membership else { return }
-    let pool = try BalancerFlags.parseAddressPool(target.plan.controllerFlags[BalancerFlags.pool] ?? "")
+    let pool = try BalancerFlags.parseAddressPool(
+      target.plan.controllerFlags[BalancerFlags.pool] ?? "")
     let balancers = (0..<(isForced ? 0 : 1 << 16)).lazy
       .compactMap { membership.hostNetwork.subnet($0, prefixLength: 32)?.first }
       .filter { pool.overlaps(IPRange(only: .v4($0))) }.prefix(Self.probedAddressesMax).map(\.self)

@@ -42,7 +42,8 @@ struct RestoreTarget {
       history = try HostHistory(in: directory)
       history.addUnknownHosts(membership.servers.hosts + [membership.host], backup: older)
     }
-    let host = try Self.restoredHost(values, after: membership.host, isExistingHost: existing != nil)
+    let host = try Self.restoredHost(
+      values, after: membership.host, isExistingHost: existing != nil)
     let hosts =
       existing == nil
       ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
@@ -54,7 +55,9 @@ struct RestoreTarget {
     try chooseAPIAddress(&newMembership, values, isNewHost: isNewHost)
     plan.setMembership(newMembership)
     if values.isGiven("overlay") {
-      guard isNewHost else { throw InvalidFlagError("--overlay applies only to a restore on a new host") }
+      guard isNewHost else {
+        throw InvalidFlagError("--overlay applies only to a restore on a new host")
+      }
       plan.network.overlay = try ProxyFlags(values: values).overlay()
       try plan.checkRoutingFamilies()
     }
@@ -86,25 +89,30 @@ struct RestoreTarget {
     return plan
   }
 
-  private static func readHostHistory(in archive: BackupArchive, of source: ClusterPlan) -> HostHistory {
+  private static func readHostHistory(in archive: BackupArchive, of source: ClusterPlan)
+    -> HostHistory
+  {
     func parseClusterFile(_ name: String) -> JSONValue? {
       archive.clusterFiles[name].flatMap { try? JSONValue(parsing: $0) }
     }
     var history = HostHistory(parseClusterFile("pki/host-history.json"))
-    let servers = HostList(parseClusterFile("servers.json")) ?? source.membership?.servers ?? HostList()
+    let servers =
+      HostList(parseClusterFile("servers.json")) ?? source.membership?.servers ?? HostList()
     history.addUnknownHosts(servers.hosts + [source.membership?.host].compactMap(\.self))
     return history
   }
 
   /// `previous` is this host if `isExistingHost` is set, and otherwise the host that wrote the
   /// backup.
-  private static func restoredHost(_ values: FlagValues, after previous: Host, isExistingHost: Bool) throws
+  private static func restoredHost(_ values: FlagValues, after previous: Host, isExistingHost: Bool)
+    throws
     -> Host
   {
     let required: HostRoles = [.store, .controlPlane]
     let roles = values.isGiven("roles") ? try values.roles() : previous.roles.union(required)
     guard roles.isSuperset(of: required) else {
-      throw InvalidFlagError("--roles: must include both \"store\" and \"control-plane\" for a restore")
+      throw InvalidFlagError(
+        "--roles: must include both \"store\" and \"control-plane\" for a restore")
     }
     guard isExistingHost else {
       var flags = FlagSet(command: "")
@@ -123,7 +131,9 @@ struct RestoreTarget {
     if address == previous.address, roles == previous.roles { return previous }
     var host = Host(name: previous.name, address: address, roles: roles)
     (host.uid, host.podRangeIndex) = (previous.uid, previous.podRangeIndex)
-    if let validationError = host.validationError { throw InvalidFlagError("--address: \(validationError)") }
+    if let validationError = host.validationError {
+      throw InvalidFlagError("--address: \(validationError)")
+    }
     return host
   }
 

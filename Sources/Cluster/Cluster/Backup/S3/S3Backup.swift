@@ -85,7 +85,10 @@ struct S3Backup {
       formats.contains { object.key.hasSuffix(bytes: $0.rawValue) }
     }
     func sortKey(_ object: S3Listing.Object) -> (WallTime, WallTime, String) {
-      (.creationTime(backupName: object.key, modified: object.modified), object.modified, object.key)
+      (
+        .creationTime(backupName: object.key, modified: object.modified), object.modified,
+        object.key
+      )
     }
     guard let newest = backups.max(by: { sortKey($0) < sortKey($1) }) else {
       throw CommandError(

@@ -78,7 +78,8 @@ extension S3Client {
   }
 
   /// Returns the SHA-256 hash of the uploaded data.
-  private func putFile(_ path: String, at location: S3Location, steps: StepPrinter?) throws -> Bytes {
+  private func putFile(_ path: String, at location: S3Location, steps: StepPrinter?) throws -> Bytes
+  {
     let file = try Files.open(path, .read)
     let size = try file.status().size
     let partBytes = Int(max(Self.partBytesMin, size / Self.partsMax + 1))
@@ -111,7 +112,8 @@ extension S3Client {
     return digest.finish()
   }
 
-  private func completeMultipartUpload(_ id: String, of location: S3Location, tags: [String]) throws {
+  private func completeMultipartUpload(_ id: String, of location: S3Location, tags: [String]) throws
+  {
     do {
       let body = S3XMLDocument.completeUploadBody(ofParts: tags)
       try send(S3Request("POST", location, query: ["uploadId": id], body: body))

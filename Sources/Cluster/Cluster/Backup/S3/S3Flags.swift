@@ -38,7 +38,8 @@ enum S3Flags {
   }
 
   static func accessSettings(_ values: FlagValues) throws -> S3Access {
-    guard let id = firstEnvironmentValue("AWS_ACCESS_KEY_ID"), let secret = firstEnvironmentValue("AWS_SECRET_ACCESS_KEY")
+    guard let id = firstEnvironmentValue("AWS_ACCESS_KEY_ID"),
+      let secret = firstEnvironmentValue("AWS_SECRET_ACCESS_KEY")
     else {
       throw CommandError(
         "cannot access S3: the credentials are missing",
@@ -50,12 +51,14 @@ enum S3Flags {
         "AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN must be printable ASCII without spaces")
     }
     let region =
-      values.givenText("s3-region") ?? firstEnvironmentValue("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1"
+      values.givenText("s3-region") ?? firstEnvironmentValue("AWS_REGION", "AWS_DEFAULT_REGION")
+      ?? "us-east-1"
     guard isRegion(region) else {
       throw InvalidFlagError("--s3-region: expected a region name, such as us-east-1")
     }
     let endpointText =
-      values.givenText("s3-endpoint") ?? firstEnvironmentValue("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
+      values.givenText("s3-endpoint")
+      ?? firstEnvironmentValue("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
     var access = S3Access(
       endpoint: try endpointURL(endpointText ?? "s3.\(region).amazonaws.com"), region: region,
       accessKeyID: id, secretAccessKey: secret)
@@ -64,7 +67,8 @@ enum S3Flags {
     if access.isVirtualHosted, IPAddress(try URL(access.endpoint).host) != nil {
       throw InvalidFlagError("--s3-virtual-hosted requires an endpoint with a DNS name")
     }
-    access.certificateAuthority = try (values.givenText("s3-ca-file") ?? firstEnvironmentValue("AWS_CA_BUNDLE"))
+    access.certificateAuthority = try
+      (values.givenText("s3-ca-file") ?? firstEnvironmentValue("AWS_CA_BUNDLE"))
       .map(readCertificates)
     return access
   }
@@ -76,7 +80,8 @@ enum S3Flags {
         endpointText.contains(bytes: "://") ? endpointText : "https://" + endpointText),
       ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
     else {
-      throw InvalidFlagError("--s3-endpoint: expected a URL without a path, such as https://HOST:9000")
+      throw InvalidFlagError(
+        "--s3-endpoint: expected a URL without a path, such as https://HOST:9000")
     }
     return "\(url.scheme)://\(url.authority)"
   }

@@ -85,14 +85,16 @@ struct BackupSettingsFlags {
     for (flag, count) in counts where values.isGiven(flag) {
       settings[keyPath: count] = Int(values.integer(flag))
       guard (0...BackupSettings.retentions.upperBound).contains(settings[keyPath: count]) else {
-        throw InvalidFlagError("--\(flag): must be between 0 and \(BackupSettings.retentions.upperBound)")
+        throw InvalidFlagError(
+          "--\(flag): must be between 0 and \(BackupSettings.retentions.upperBound)")
       }
     }
     if values.isGiven("s3-prune") { settings.prunesS3 = values.boolean("s3-prune") }
     if values.isGiven("retention") {
       settings.retention = Int(values.integer("retention"))
       guard BackupSettings.retentions.contains(settings.retention) else {
-        throw InvalidFlagError("--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
+        throw InvalidFlagError(
+          "--retention: must be between 1 and \(BackupSettings.retentions.upperBound)")
       }
     }
   }

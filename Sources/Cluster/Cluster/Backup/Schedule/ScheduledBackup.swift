@@ -94,7 +94,8 @@ struct ScheduledBackup {
       settings, revision: stored.revision, now: now, after: lastRun.last)
     let action = isForced ? .backUp : scheduledAction
     if action == .wait { return nil }
-    if coordinatesWithOtherHosts, action == .backUp, await !lastRun.tryBeginRun(at: now), !isForced {
+    if coordinatesWithOtherHosts, action == .backUp, await !lastRun.tryBeginRun(at: now), !isForced
+    {
       return nil
     }
     schedule.beginAttempt(settingsRevision: stored.revision, now: now)
@@ -113,7 +114,8 @@ struct ScheduledBackup {
     let path = archive.name
     let location = try upload(archive, settings, &schedule.s3Retention)
     let success = BackupRecord.Success(
-      time: series.creationTime(of: BackupDirectory.fileName(of: path)) ?? now, location: location ?? path,
+      time: series.creationTime(of: BackupDirectory.fileName(of: path)) ?? now,
+      location: location ?? path,
       sizeBytes: Int64(clamping: archive.sizeBytes), omittedVolumes: archive.omittedVolumes,
       omittedData: archive.omittedHostData, isEncrypted: archive.isEncrypted)
     schedule.recordSuccess(success)
@@ -150,7 +152,8 @@ struct ScheduledBackup {
       advice: "mount it, or choose another directory with 'keelson backups config --directory'")
   }
 
-  private func writeBackup(_ settings: BackupSettings, _ retention: inout BackupRetention) async throws
+  private func writeBackup(_ settings: BackupSettings, _ retention: inout BackupRetention)
+    async throws
     -> BackupArchive
   {
     let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
@@ -175,7 +178,9 @@ struct ScheduledBackup {
     guard settings.prunesS3 else { return object.description }
     do {
       let names = try client.list(prefix).compactMap { $0.key.removingPrefix(prefix.key) }
-      for name in expiredBackups(among: names, after: archive, settings, try hostNames(), &retention) {
+      for name in expiredBackups(
+        among: names, after: archive, settings, try hostNames(), &retention)
+      {
         try client.delete(prefix.appending(name))
       }
     } catch let error as CommandError {

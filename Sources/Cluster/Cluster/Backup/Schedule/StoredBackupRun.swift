@@ -26,7 +26,7 @@ struct StoredBackupRun {
     (last, revision) = (VolumeBackupRun(try? JSONValue(parsing: entry.value)), entry.modRevision)
   }
 
-  /// Returns false if another host has started a backup since `read`.
+  /// Returns false if another host has started a backup since `loadFromStore`.
   mutating func tryBeginRun(at now: WallTime) async -> Bool {
     let run = VolumeBackupRun(
       host: access.plan.hostName, started: now, after: last,

@@ -36,7 +36,8 @@ struct AgentVolumeClient: VolumeBackupSource {
     let leaf = "agents/kube-apiserver"
     let tls = TLSSettings.client(
       TLSCredentials(
-        certificateFile: directory.certificateFile(leaf), privateKeyFile: directory.privateKeyFile(leaf)),
+        certificateFile: directory.certificateFile(leaf),
+        privateKeyFile: directory.privateKeyFile(leaf)),
       trustedFile: plan.caBundlePath(.agents, in: directory), protocols: ["http/1.1"])
     loop = try EventLoop()
     client = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
@@ -123,7 +124,8 @@ struct AgentVolumeClient: VolumeBackupSource {
     return Self.commandError(status, body: body.take())
   }
 
-  private func startRequest(_ method: Bytes, _ target: String) -> (PartialResponse, HTTPConnection) {
+  private func startRequest(_ method: Bytes, _ target: String) -> (PartialResponse, HTTPConnection)
+  {
     let response = PartialResponse()
     let connection = client.stream(.init(method, target), to: server, headTimeout: Self.copyTimeout)
     {
@@ -132,7 +134,9 @@ struct AgentVolumeClient: VolumeBackupSource {
     return (response, connection)
   }
 
-  private func nextEvent(of response: PartialResponse, within timeout: Duration) throws -> HTTPStreamEvent {
+  private func nextEvent(of response: PartialResponse, within timeout: Duration) throws
+    -> HTTPStreamEvent
+  {
     _ = loop.run(atMost: timeout) { !response.events.isEmpty }
     let event = response.events.popFirst() ?? .failed(.timedOut)
     guard case .failed(let error) = event else { return event }

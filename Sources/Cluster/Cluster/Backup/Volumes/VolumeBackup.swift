@@ -90,7 +90,9 @@ struct VolumeBackup {
     }
   }
 
-  private func backupSource(named name: String, _ node: StoredObject?) throws -> any VolumeBackupSource {
+  private func backupSource(named name: String, _ node: StoredObject?) throws
+    -> any VolumeBackupSource
+  {
     if isStopped, plan.nodes.contains(name) { return NodeDirectory(directory.nodePath(name)) }
     guard let node else { throw CommandError("the node is not connected to the cluster") }
     let agent = try AgentVolumeClient(node, plan: plan, directory: directory)

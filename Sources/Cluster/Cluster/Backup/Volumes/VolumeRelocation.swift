@@ -37,7 +37,9 @@ struct VolumeRelocation {
   }
 
   /// Returns false after a conflict.
-  private func tryUpdateVolume(_ object: StoredObject, _ access: DirectObjectClient) async throws -> Bool {
+  private func tryUpdateVolume(_ object: StoredObject, _ access: DirectObjectClient) async throws
+    -> Bool
+  {
     var volume = ProvisionedVolume(object)
     if let transfer { try volume.requireBlocked(by: transfer) }
     volume.assignNode(to: node)

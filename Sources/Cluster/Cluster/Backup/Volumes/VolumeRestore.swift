@@ -69,7 +69,9 @@ struct VolumeRestore {
     try lock.lock()
     defer { extendLifetime(lock) }
     let placements = try await planPlacements(index)
-    let missing = try placements.filter { try nodeDirectory($0.node).existingVolume($0.volume.name) == nil }
+    let missing = try placements.filter {
+      try nodeDirectory($0.node).existingVolume($0.volume.name) == nil
+    }
     try Mounts.removeTree(staging)
     // The next run removes the files if this fails.
     defer { try? Mounts.removeTree(staging) }
@@ -78,11 +80,15 @@ struct VolumeRestore {
       let data = try restore(volume, on: name)
       let relocation = VolumeRelocation(volume: volume.name, node: name, data: data, steps: steps)
       let store = HostStore(try access.client())
-      try await store.closingAfter { try await relocation.run(DirectObjectClient(client: store.client)) }
+      try await store.closingAfter {
+        try await relocation.run(DirectObjectClient(client: store.client))
+      }
     }
   }
 
-  private func nodeDirectory(_ name: String) -> NodeDirectory { NodeDirectory(directory.nodePath(name)) }
+  private func nodeDirectory(_ name: String) -> NodeDirectory {
+    NodeDirectory(directory.nodePath(name))
+  }
 
   /// Chooses a node for each volume. Volumes whose node is running on another host are omitted,
   /// because that node has newer data.
@@ -141,7 +147,8 @@ struct VolumeRestore {
     let file = "\(staging)/\(VolumeBackup.path(ofPart: volume.part))"
     let data: NodeDirectory.RestoredVolume
     do {
-      try BackupDiskReserve.requireFreeSpace(writing: Int(clamping: Files.status(file).size), to: staging)
+      try BackupDiskReserve.requireFreeSpace(
+        writing: Int(clamping: Files.status(file).size), to: staging)
       data = try nodeDirectory(name).restoreVolume(
         volume.name, bytes: volume.capacityBytes, unlimitedReason: volume.unlimitedReason,
         from: file

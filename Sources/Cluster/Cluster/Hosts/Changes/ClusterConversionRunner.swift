@@ -125,7 +125,8 @@ struct ClusterConversionRunner {
       if inMemory { contents.write(chunk) } else { try file.write(chunk) }
     }
     let source =
-      inMemory ? try Files.makeSealedExecutable(contents.take(), named: "snapshot") : try file.duplicate()
+      inMemory
+      ? try Files.makeSealedExecutable(contents.take(), named: "snapshot") : try file.duplicate()
     let snapshot = try BackupFile(source.procPath)
     try source.close()
     return snapshot

@@ -113,14 +113,17 @@ struct HostChangeRunner {
     // holds it.
     let probe = APIAddressProbe(plan: new, directory: directory, loop: loop)
     guard await probe.status(of: "/livez", at: address, timeout: .seconds(2)) == nil,
-      try !AddressConflictDetector.addressesInUse(among: [address], onLinkOf: membership.host.address).isEmpty
+      try !AddressConflictDetector.addressesInUse(
+        among: [address], onLinkOf: membership.host.address
+      ).isEmpty
     else { return }
     throw CommandError(
       "the address \(address) is already in use", advice: "set --api-address to an unused address")
   }
 
   private func printHostChange(_ host: Host, after old: ClusterPlan, isRegistered: Bool) throws {
-    start.steps.printStep("host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
+    start.steps.printStep(
+      "host", "\(host.name) is now at \(host.address) with the roles \(host.roles)")
     if let address = start.change.apiAddress, address != old.membership?.apiAddress {
       start.steps.printStep("API virtual IP", address.map { "\($0)" } ?? "none")
     }
@@ -243,16 +246,21 @@ struct HostChangeRunner {
       paths += SharedCAs.keyNames.map(directory.privateKeyFile)
       paths += [directory.kubeconfig, Self.lastDeletedFile(of: .controlPlane, host, in: directory)]
     }
-    if roles.contains(.store) { paths.append(Self.lastDeletedFile(of: .store, host, in: directory)) }
+    if roles.contains(.store) {
+      paths.append(Self.lastDeletedFile(of: .store, host, in: directory))
+    }
     try directory.withFilesLocked { for path in paths { try Files.removeTree(path) } }
     start.steps.printStep("files", "deleted the keys and data of the roles \(roles)")
   }
 
   /// Returns the file that is deleted last when a role is removed. If it still exists, the next
   /// start completes the interrupted deletion.
-  private static func lastDeletedFile(of role: HostRoles, _ host: Host, in directory: ClusterDirectory)
+  private static func lastDeletedFile(
+    of role: HostRoles, _ host: Host, in directory: ClusterDirectory
+  )
     -> String
   {
-    role == .store ? directory.dataPath(of: ClusterPlan.Member(of: host).name) : directory.clusterKey
+    role == .store
+      ? directory.dataPath(of: ClusterPlan.Member(of: host).name) : directory.clusterKey
   }
 }

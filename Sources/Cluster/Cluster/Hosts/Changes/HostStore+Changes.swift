@@ -64,7 +64,9 @@ extension HostStore {
   private func requireAllMembersUp(_ access: StoreAccess) async throws {
     for member in try await client.memberList().members where !member.clientURLs.isEmpty {
       let store = HostStore(try access.client(member.clientURLs, timeout: .seconds(2)))
-      guard (try? await store.closingAfter { try await store.client.status() }) == nil else { continue }
+      guard (try? await store.closingAfter { try await store.client.status() }) == nil else {
+        continue
+      }
       throw HostChangeError.memberDown(member.name)
     }
   }
@@ -78,7 +80,8 @@ extension HostStore {
 
   /// Lists the PVCs whose volumes have a node affinity that names the node.
   func claims(onNode node: String) async throws -> [String] {
-    try await DirectObjectClient(client: client).list(.persistentVolume, in: nil).objects.compactMap {
+    try await DirectObjectClient(client: client).list(.persistentVolume, in: nil).objects.compactMap
+    {
       let volume = $0.json
       guard let claim = volume["spec"]?["claimRef"], volume["status"]?["phase"] == "Bound",
         volume["spec"]?["nodeAffinity"]?.text().contains(bytes: "\"\(node)\"") == true

@@ -29,7 +29,8 @@ final class AddressConflictDetector: EventSource {
 
   /// Returns the addresses that other hosts are using. Blocks for two seconds, which is longer than
   /// an address takes to move between hosts.
-  static func addressesInUse(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address) throws
+  static func addressesInUse(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address)
+    throws
     -> Set<IPv4Address>
   {
     guard !addresses.isEmpty, case let link = try NetworkLink.findByAddress(hostAddress),

@@ -98,7 +98,8 @@ actor HostAgent: LoopActor {
           let advice = (error as? CommandError)?.advice ?? ""
           let problem = OperationalProblem(
             .other, "cannot \(job.rawValue): \(reason)",
-            fix: advice.isEmpty ? "see \(directory.logFile(of: HostMembership.hostAgentName))" : advice)
+            fix: advice.isEmpty
+              ? "see \(directory.logFile(of: HostMembership.hostAgentName))" : advice)
           ProcessProblems.set([problem], of: job.rawValue)
         }
         (delay, failingSince) = (Self.retryDelay, since)
@@ -121,8 +122,10 @@ actor HostAgent: LoopActor {
     case .certificates: return try await renewCertificates(isTriggered: isTriggered)
     case .settings: return try await applySettings()
     case .removal: return try await checkRemoval()
-    case .restoreNotice: return try await RestoreNotice(directory: directory, loop: loop).notifyReplacedServers()
-    case .servingCheck: return try await ClusterServingCheck(directory: directory, loop: loop).checkAndRecord()
+    case .restoreNotice:
+      return try await RestoreNotice(directory: directory, loop: loop).notifyReplacedServers()
+    case .servingCheck:
+      return try await ClusterServingCheck(directory: directory, loop: loop).checkAndRecord()
     case .standbyMonitor:
       var decision = standby
       defer { standby = decision }
@@ -142,7 +145,9 @@ actor HostAgent: LoopActor {
 
   private func sleep(_ job: Job, for delay: Duration?) async {
     await withCheckedContinuation { continuation in
-      let timer = delay.map { loop.schedule(after: $0) { self.assumeIsolated { $0.resumeJob(job) } } }
+      let timer = delay.map {
+        loop.schedule(after: $0) { self.assumeIsolated { $0.resumeJob(job) } }
+      }
       sleepers[job] = (continuation, timer)
     }
   }
@@ -195,7 +200,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  /// Keeps `JoinTokenExpiry` up to date on a control plane host.
+  /// Keeps `JoinTokenExpiryFile` up to date on a control plane host.
   private func watchJoinTokens() async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.contains(.controlPlane) else { return nil }

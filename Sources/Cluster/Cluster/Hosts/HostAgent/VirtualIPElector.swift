@@ -31,7 +31,8 @@ struct APIVirtualIP {
     if try !isAssigned {
       var kernel = try NetlinkSocket(.route)
       try kernel.sendRequests([
-        NetworkLink.addAddressRequest(.v4(address), prefixLength: 32, scope: .global, index: link.index)
+        NetworkLink.addAddressRequest(
+          .v4(address), prefixLength: 32, scope: .global, index: link.index)
       ])
     }
     if announces { try link.sendGratuitousARP(address) }
@@ -49,8 +50,8 @@ struct APIVirtualIP {
   }
 }
 
-/// Runs the `AddressElection` for the API virtual IP. Claims are sent over UDP, encrypted with the
-/// cluster key.
+/// Runs the `VirtualIPElection` for the API virtual IP. Claims are sent over UDP, encrypted with
+/// the cluster key.
 ///
 /// It has its own thread, because the host agent blocks on file locks and disk syncs. After a
 /// second without claims, another host takes over the address, which resets all client connections.
@@ -129,7 +130,9 @@ final class VirtualIPElector {
   private func receive(_ datagram: Bytes) {
     let fields = key.open(datagram, context: Self.context)?.text.split(byte: " ") ?? []
     guard fields.count == 2, let holder = IPv4Address(String(fields[0])) else { return }
-    updateElection { $0.receive(.init(holder: holder, isReady: fields[1] == "ready"), now: Machine.now()) }
+    updateElection {
+      $0.receive(.init(holder: holder, isReady: fields[1] == "ready"), now: Machine.now())
+    }
   }
 
   private func tick() {

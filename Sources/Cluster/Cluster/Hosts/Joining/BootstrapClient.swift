@@ -120,7 +120,9 @@ struct BootstrapClient {
 
   /// Requests a change of this host's record, and returns the response. A change of roles requires
   /// a token.
-  func requestHostChange(to host: Host, token: JoinToken?, _ plan: ClusterPlan) async throws -> JSONValue {
+  func requestHostChange(to host: Host, token: JoinToken?, _ plan: ClusterPlan) async throws
+    -> JSONValue
+  {
     let body: JSONValue = [
       "host": host.json, "token": token.map { .string("\($0)") } ?? .null,
       "version": .string(ProductVersion.text),
@@ -156,7 +158,8 @@ struct BootstrapClient {
   }
 
   /// Sends a `RestoreNotice`. It contains no secret, so the receiver is not verified.
-  func sendRestoreNotice(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan) async throws
+  func sendRestoreNotice(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan)
+    async throws
     -> JSONValue
   {
     try await send(.restored, body, to: "\(address)", try hostTLS(plan, verifiesServer: false))

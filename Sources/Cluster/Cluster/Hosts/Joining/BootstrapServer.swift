@@ -116,9 +116,12 @@ struct BootstrapServer: Sendable {
         logger.info("host left the cluster", ["host": host.name])
         return [:]
       case .change: return try await handleHostChange(body, from: client, plan, store)
-      case .registration: return try await handleRegistration(body, of: try HostCertificateIdentity(peer), store)
+      case .registration:
+        return try await handleRegistration(body, of: try HostCertificateIdentity(peer), store)
       case .restored:
-        guard try !isRemoved(try HostCertificateIdentity(peer)) else { return ["isOtherCluster": false] }
+        guard try !isRemoved(try HostCertificateIdentity(peer)) else {
+          return ["isOtherCluster": false]
+        }
         let notice = RestoreNotice(directory: directory, loop: loop)
         return ["isOtherCluster": .bool(try await notice.handleNotice(body, logger: logger))]
       case .lockSettings:
@@ -146,7 +149,9 @@ struct BootstrapServer: Sendable {
     try !HostHistory(in: directory).removed.isDisjoint(with: peer.uids)
   }
 
-  private func handleRegistration(_ body: JSONValue, of peer: HostCertificateIdentity, _ store: HostStore)
+  private func handleRegistration(
+    _ body: JSONValue, of peer: HostCertificateIdentity, _ store: HostStore
+  )
     async throws -> JSONValue
   {
     let seconds = try RestoreConflict(in: directory).restoreAge(at: Machine.wallTime())
@@ -238,13 +243,15 @@ struct BootstrapServer: Sendable {
     (request.apiAddress, request.replaced) = (plan.membership?.apiAddress, grant.replaced)
     request.hasNode = try await store.hasNode(joiningHost.name)
     let host = try await store.updateHost { records in
-      try request.admittedRecord(in: records.hostList, history: HostHistory(in: directory, adding: records))
-      {
+      try request.admittedRecord(
+        in: records.hostList, history: HostHistory(in: directory, adding: records)
+      ) {
         Hex.encode(Digest.hash(Bytes(joining: [Bytes($0 + "/"), secret]), .sha256))
       }
     }
     let records = try await store.records()
-    var response = try issueCredentials(of: host, for: key, plan, records.hostList, records.authorities)
+    var response = try issueCredentials(
+      of: host, for: key, plan, records.hostList, records.authorities)
     response["host"] = host.json
     response["clusterSettings"] = try records.settings?.decrypted(in: directory).limited(
       to: host.roles
@@ -272,7 +279,8 @@ struct BootstrapServer: Sendable {
         let host = try HostCertificateIdentity(peer).serverRecord(
           in: servers, history: HostHistory(in: directory))
       else { throw error }
-      return .object(try issueCredentials(of: host, for: key, plan, servers, try .load(in: directory)))
+      return .object(
+        try issueCredentials(of: host, for: key, plan, servers, try .load(in: directory)))
     }
     let hostList = try HostHistory(in: directory, adding: records).excludingRemoved(
       records.hostList)

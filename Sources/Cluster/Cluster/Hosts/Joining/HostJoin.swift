@@ -23,7 +23,9 @@ struct HostJoin {
     do {
       try await store.closingAfter {
         let records = try await store.records()
-        if let step = try withCommandErrors({ try registration.makeRegistrationPlan(records).stepAtStart() }) {
+        if let step = try withCommandErrors({
+          try registration.makeRegistrationPlan(records).stepAtStart()
+        }) {
           steps.printStep("cluster", try await registration.perform(step, records, store))
         }
         try await requireListedMember(in: store, servers: records.hostList.servers)
@@ -34,12 +36,14 @@ struct HostJoin {
       if try await registration.isRemoved() {
         throw CommandError(.hostRemoved(try plan.requireMembership().host.name))
       }
-      steps.printStep("cluster", "not responding yet; a majority of the store members must be running")
+      steps.printStep(
+        "cluster", "not responding yet; a majority of the store members must be running")
     }
   }
 
   private func requireListedMember(in store: HostStore, servers: HostList) async throws {
-    guard let member = plan.members.first, MemberDataDirectory(path: directory.dataPath(of: member.name)).exists
+    guard let member = plan.members.first,
+      MemberDataDirectory(path: directory.dataPath(of: member.name)).exists
     else { return }
     let host = try plan.requireMembership().host
     let members = try await store.memberPlan(for: host)
@@ -87,7 +91,8 @@ struct HostJoin {
   func labelNode() async throws {
     let name = try plan.requireMembership().host.name
     try await withStore {
-      try await ControlPlaneLabel(loop: loop).add(toNode: name, DirectObjectClient(client: $0.client))
+      try await ControlPlaneLabel(loop: loop).add(
+        toNode: name, DirectObjectClient(client: $0.client))
     }
   }
 
@@ -95,7 +100,9 @@ struct HostJoin {
     let host = try plan.requireMembership().host
     try await withStore { store in
       _ = try await store.updateHost { records in
-        try withCommandErrors { try RegistrationPlan.announcedRecord(of: host, in: records.hostList) }
+        try withCommandErrors {
+          try RegistrationPlan.announcedRecord(of: host, in: records.hostList)
+        }
       }
     }
   }

@@ -124,7 +124,9 @@ private struct JoinOperation {
     return plan
   }
 
-  private func saveJoinResponse(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan) throws {
+  private func saveJoinResponse(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan)
+    throws
+  {
     if let clusterKey = response["clusterKey"]?.string {
       try Files.update(directory.clusterKey, to: Bytes(clusterKey))
     }

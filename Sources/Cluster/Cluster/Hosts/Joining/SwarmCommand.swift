@@ -45,7 +45,8 @@ extension Command {
         throw InvalidFlagError("expected worker or manager")
       }
       let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-      let line = try await tokens.createJoinCommand(roles: values.operands == ["worker"] ? .node : .all)
+      let line = try await tokens.createJoinCommand(
+        roles: values.operands == ["worker"] ? .node : .all)
       printOutput(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
       return 0
     }

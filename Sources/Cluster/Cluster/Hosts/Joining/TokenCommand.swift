@@ -40,7 +40,9 @@ extension Command {
       let name = values.givenText("replace")
       var roles = try values.roles()
       if let name {
-        if let host = try await tokens.makeHostStore().records().allHosts(historyIn: directory)[name] {
+        if let host = try await tokens.makeHostStore().records().allHosts(historyIn: directory)[
+          name]
+        {
           if !values.isGiven("roles") { roles = host.roles }
         } else {
           printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
@@ -57,7 +59,8 @@ extension Command {
     .forClusterCommand("keelson token list")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let grants = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
+      let grants = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
+        .makeHostStore()
         .joinGrants()
       let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
         .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
@@ -73,7 +76,8 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard !values.operands.isEmpty else {
-        throw InvalidFlagError("expected one or more token IDs; run 'keelson token list' to see them")
+        throw InvalidFlagError(
+          "expected one or more token IDs; run 'keelson token list' to see them")
       }
       let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
       for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {

@@ -64,7 +64,8 @@ struct HostSettingsUpdate {
   }
 
   /// Applies the settings. Returns nil if this host may not apply them yet.
-  private func applySettings(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
+  private func applySettings(updating report: inout HostAgentReport) async throws -> HostAgentReport
+    .State?
   {
     let upLock = try ClusterStart(
       directory: directory, loop: loop, options: try .empty(), steps: StepPrinter()
@@ -81,7 +82,8 @@ struct HostSettingsUpdate {
     do {
       report.state = .waiting
       if changes[SettingKey.quota] != nil, !plan.members.isEmpty {
-        try await HostUpgrade(plan: plan, directory: directory, loop: loop).requireAllMembersServing()
+        try await HostUpgrade(plan: plan, directory: directory, loop: loop)
+          .requireAllMembersServing()
       }
       report.state = .failed
       try await perform(applied.steps(to: settings, local: values), settings)
@@ -161,7 +163,9 @@ struct HostSettingsUpdate {
             "settings"])
     }
     let store = try makeHostStore()
-    return try await store.closingAfter { try await store.lockSettings(for: host, keyIn: directory) }
+    return try await store.closingAfter {
+      try await store.lockSettings(for: host, keyIn: directory)
+    }
   }
 
   private func save(_ report: HostAgentReport) async throws {

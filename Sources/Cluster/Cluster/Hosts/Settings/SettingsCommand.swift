@@ -102,7 +102,8 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
     .merging(SettingKey.values(ofFlags: server, prefix: SettingKey.apiServerFlag)) { $1 }
   for name in ["node-labels", "register-with-taints"]
   where changes[SettingKey.agentFlag + name] != nil {
-    throw InvalidFlagError("--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
+    throw InvalidFlagError(
+      "--agent-flag: --\(name) describes one node; use 'kubectl label' or 'taint'")
   }
   guard changes[SettingKey.agentFlag + "node-external-ip"] == nil else {
     throw InvalidFlagError("--agent-flag: use 'keelson up --external-address' on each host instead")
@@ -134,7 +135,8 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
       }
       (files[key], changes[key]) = (contents, SettingKey.value(ofFile: contents))
     } catch {
-      throw InvalidFlagError("--\(flag) \(path): \((error as? InvalidFlagError)?.message ?? "\(error)")")
+      throw InvalidFlagError(
+        "--\(flag) \(path): \((error as? InvalidFlagError)?.message ?? "\(error)")")
     }
   }
   return (changes, files)

@@ -116,7 +116,9 @@ struct ClusterNetwork {
   private func stopDaemons() throws {
     for namespacePath in sites.compactMap(\.namespace) where Mounts.isMountPoint(namespacePath) {
       try Namespaces.withNamespace(network: namespacePath, IngressServer.removeHAProxy)
-      try Namespaces.withNamespace(network: namespacePath) { Result(catching: BGPSpeaker.stopAndRemoveFiles) }.get()
+      try Namespaces.withNamespace(network: namespacePath) {
+        Result(catching: BGPSpeaker.stopAndRemoveFiles)
+      }.get()
     }
     // Another cluster may have taken over the host's network since this one ran.
     if try bridge == nil || exists() && bridge?.lookUpOwner() != .anotherCluster {
@@ -128,7 +130,9 @@ struct ClusterNetwork {
   /// Removes the network and everything that its proxies created. The proxies must have exited.
   func remove() throws {
     try stopDaemons()
-    guard let bridge else { return sites.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState() }
+    guard let bridge else {
+      return sites.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState()
+    }
     if try exists(), try bridge.lookUpOwner() != .anotherCluster {
       // The rules and routes of the other sites are deleted with their namespaces.
       try ProxyKernelWriter.removeAllKernelState()

@@ -5,15 +5,20 @@ import NodeAgentCore
 
 /// The cluster's address ranges. Each list has one range for each IP family, IPv4 first.
 extension ClusterPlan {
-  var clusterRanges: [IPRange] { Self.dualStackRanges(nodeSettings.clusterRange, network.ipv6?.clusterRange) }
+  var clusterRanges: [IPRange] {
+    Self.dualStackRanges(nodeSettings.clusterRange, network.ipv6?.clusterRange)
+  }
 
   /// The ranges from which the API allocates cluster IPs.
   var serviceRanges: [IPRange] {
-    Self.dualStackRanges(NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)
+    Self.dualStackRanges(
+      NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)
   }
 
   var nodeRanges: [IPRange] {
-    guard let membership else { return Self.dualStackRanges(network.nodeRange, network.ipv6?.nodeRange) }
+    guard let membership else {
+      return Self.dualStackRanges(network.nodeRange, network.ipv6?.nodeRange)
+    }
     return Self.dualStackRanges(membership.hostNetwork, membership.ipv6?.network)
   }
 

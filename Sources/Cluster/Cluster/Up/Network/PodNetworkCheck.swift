@@ -33,7 +33,8 @@ struct PodNetworkCheck {
 
   /// Removes the routes and rules that an interrupted check has left in the host's namespace.
   static func removeLeftovers(in directory: ClusterDirectory) throws {
-    try TestPodNetwork(NetworkSettings(), directory: workDirectory(directory, site: 0)).removeAllPods()
+    try TestPodNetwork(NetworkSettings(), directory: workDirectory(directory, site: 0))
+      .removeAllPods()
     try NetworkCheckPods.removeLinks()
   }
 
@@ -66,7 +67,9 @@ struct PodNetworkCheck {
     } catch {
       result = .failure(error)
     }
-    for site in network.sites { try withSiteNamespace(site) { try networks[site.index]?.removeAllPods() } }
+    for site in network.sites {
+      try withSiteNamespace(site) { try networks[site.index]?.removeAllPods() }
+    }
     return try result.get()
   }
 
@@ -84,7 +87,9 @@ struct PodNetworkCheck {
     return TestPodNetwork(settings, directory: path)
   }
 
-  private func withSiteNamespace<Value>(_ site: ClusterNetwork.NamespaceSite, _ body: () throws -> Value) throws
+  private func withSiteNamespace<Value>(
+    _ site: ClusterNetwork.NamespaceSite, _ body: () throws -> Value
+  ) throws
     -> Value
   {
     guard let namespace = site.namespace else { return try body() }

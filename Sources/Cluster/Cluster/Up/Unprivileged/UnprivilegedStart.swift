@@ -12,7 +12,9 @@ public enum UnprivilegedStart {
   static let flag = "--unprivileged"
 
   /// Returns the arguments with the flag, if the subcommand can run without root.
-  static func addingUnprivilegedFlag(for arguments: [String], in cluster: ClusterDirectory) -> [String] {
+  static func addingUnprivilegedFlag(for arguments: [String], in cluster: ClusterDirectory)
+    -> [String]
+  {
     let applies = Machine.userID == 0 && ComponentFiles(arguments, in: cluster) != nil
     return arguments + (applies ? [flag, cluster.path] : [])
   }
@@ -51,7 +53,8 @@ public enum UnprivilegedStart {
   private static let warning = "cannot drop privileges; running as root"
 
   /// Describes the components that run as root although they should not, or returns nil.
-  static func runningAsRootProblem(in cluster: ClusterDirectory, includingAddOns: Bool = true) throws
+  static func runningAsRootProblem(in cluster: ClusterDirectory, includingAddOns: Bool = true)
+    throws
     -> (text: String, fix: String)?
   {
     let processes = try ClusterProcesses(directory: cluster)

@@ -78,7 +78,9 @@ extension HostHistory {
   /// Adds older information about the same cluster. It does not replace the record of any host.
   public mutating func addUnknownHosts(_ hosts: [Host], removed uids: Set<String> = []) {
     recordHosts(HostList(), removed: uids)
-    for host in hosts where !hasHost(named: host.name) { recordHosts(HostList([host]), removed: []) }
+    for host in hosts where !hasHost(named: host.name) {
+      recordHosts(HostList([host]), removed: [])
+    }
   }
 
   /// Adds `hosts`, which come from this host's other files, and then the hosts in a backup's

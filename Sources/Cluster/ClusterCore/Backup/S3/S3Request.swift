@@ -28,7 +28,8 @@ public struct S3Request: Sendable {
 
   private func path(_ access: S3Access) -> String {
     let parts = [access.isVirtualHosted ? "" : location.bucket, location.key]
-    return Self.percentEncoded("/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
+    return Self.percentEncoded(
+      "/" + parts.filter { !$0.isEmpty }.joined(separator: "/"), keeping: "/")
   }
 
   /// Returns the header fields to send in addition to `host`. The signature covers the body, so

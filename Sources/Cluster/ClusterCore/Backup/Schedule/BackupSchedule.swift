@@ -93,7 +93,8 @@ public struct BackupSchedule: Hashable, JSONRecord {
     guard Self.isDue(settings, since: lastRun.started, now: now) else { return false }
     // The host with the oldest backup goes first. Each backup has only its own host's add-on data,
     // and the loss of one host must not lose all recent backups.
-    let delay = min(VolumeBackupRun.delay, settings.interval / 10) * lastRun.backupAgeRank(of: record.host)
+    let delay =
+      min(VolumeBackupRun.delay, settings.interval / 10) * lastRun.backupAgeRank(of: record.host)
     let earlier = WallTime(milliseconds: now.milliseconds - delay.milliseconds)
     return Self.isDue(settings, since: lastRun.started, now: earlier)
   }

@@ -67,7 +67,9 @@ public struct BackupSettings: Hashable, Sendable {
     weeklyRetention = clampedInteger("weeklyRetention", max: Self.retentions.upperBound) ?? 0
     minuteOfDay = clampedInteger("minuteOfDay", max: 1439)
     isPaused = json?["paused"]?.bool == true
-    if let seconds = clampedInteger("rehearsalSeconds", max: .max) { rehearsalInterval = .seconds(seconds) }
+    if let seconds = clampedInteger("rehearsalSeconds", max: .max) {
+      rehearsalInterval = .seconds(seconds)
+    }
     prunesS3 = json?["prunesS3"]?.bool ?? true
     passphrase = json?["passphraseHex"]?.string.flatMap(Hex.decode)
     guard passphrase != nil || json?["passphraseHex"] == nil else { return nil }

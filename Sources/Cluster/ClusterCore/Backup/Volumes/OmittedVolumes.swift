@@ -31,7 +31,8 @@ public struct OmittedVolumes: Hashable, JSONRecord {
   /// A phrase such as "the data of 1 PVC (default/db)".
   public var text: String {
     let more = count > claims.count ? ["and \(count - claims.count) more"] : []
-    return "the data of \(UnitFormatter.pluralized(count, "PVC")) (\((claims + more).joined(separator: ", ")))"
+    return
+      "the data of \(UnitFormatter.pluralized(count, "PVC")) (\((claims + more).joined(separator: ", ")))"
       .printable
   }
 

@@ -14,7 +14,8 @@ public struct ReservedAddresses: Hashable, Sendable {
 extension HostList {
   /// Returns a host's record with the address and roles of `desired`. The caller has authorized the
   /// request. No other field can change, so a host cannot take another's name or pod range.
-  public func hostRecord(changedTo desired: Host, reserved: ReservedAddresses) throws(HostChangeError)
+  public func hostRecord(changedTo desired: Host, reserved: ReservedAddresses)
+    throws(HostChangeError)
     -> Host
   {
     guard var record = self[desired.name], record.uid == desired.uid else {

@@ -70,7 +70,8 @@ public struct FleetInventory: Sendable {
         fields["name"] == nil ? "is missing" : "must be a string; put it in quotes")
     }
     guard let address = fields["address"]?.string.flatMap({ IPv4Address($0) }) else {
-      throw field["address"].expectationError("an IPv4 address; put a hostname for SSH in the ssh field")
+      throw field["address"].expectationError(
+        "an IPv4 address; put a hostname for SSH in the ssh field")
     }
     let roleNames = (fields["roles"]?.array ?? [fields["roles"] ?? "node"]).map { $0.string ?? "?" }
     guard let roles = HostRoles(roleNames.joined(separator: ",")) else {

@@ -42,7 +42,8 @@ public struct FleetPlan: Sendable {
 
     public var description: String {
       switch self {
-      case .installProgram(let isMissing): "the keelson binary \(Self.differenceText(isMissing)): install it"
+      case .installProgram(let isMissing):
+        "the keelson binary \(Self.differenceText(isMissing)): install it"
       case .copy(let file, let isMissing): "\(file) \(Self.differenceText(isMissing)): copy it"
       case .initialize: "no cluster exists: run keelson init"
       case .join: "not in the cluster: run keelson join"
@@ -54,7 +55,9 @@ public struct FleetPlan: Sendable {
       }
     }
 
-    private static func differenceText(_ isMissing: Bool) -> String { isMissing ? "is missing" : "differs" }
+    private static func differenceText(_ isMissing: Bool) -> String {
+      isMissing ? "is missing" : "differs"
+    }
   }
 
   private let program: String

@@ -34,7 +34,8 @@ struct DataLossCheck {
         case (let live?, nil, _): lossByDeletion(of: live, at: write.key)
         case (let live?, let target?, .persistentVolume): lossByUpdate(ofVolume: live, to: target)
         case (let live, let target?, .statefulSet):
-          lossByScaling(live, to: .init(target)) ?? missingClaimWarning(of: .init(target), at: write.key)
+          lossByScaling(live, to: .init(target))
+            ?? missingClaimWarning(of: .init(target), at: write.key)
         case (let live?, let target?, let kind) where kind.isCustom:
           lossByOperator(of: live, to: target)
         default: nil
@@ -65,7 +66,8 @@ struct DataLossCheck {
       guard let finalizer = object.meta.finalizers.first,
         let claim = view.objects(.persistentVolumeClaim, in: namespace).first(where: Self.hasData)
       else { continue }
-      return "deleting it runs the finalizer \(finalizer), which could delete \(displayName(of: claim))"
+      return
+        "deleting it runs the finalizer \(finalizer), which could delete \(displayName(of: claim))"
     }
     return nil
   }
@@ -74,7 +76,9 @@ struct DataLossCheck {
     var (found, seen, position) = ([root], Set([root.key]), 0)
     while position < found.count, let key = found[position].objectKey {
       let uid = found[position].meta.uid
-      var next = DeletionProtection.dependentCollections(of: key, in: view).flatMap { view.objects($0, in: $1) }
+      var next = DeletionProtection.dependentCollections(of: key, in: view).flatMap {
+        view.objects($0, in: $1)
+      }
       next += view.dependents(of: uid) + (futureDependents[uid] ?? [])
       found += next.filter { seen.insert($0.key).inserted }
       position += 1
@@ -132,7 +136,9 @@ struct DataLossCheck {
       return !hasOrdinal(ordinal, set)
         && (view[pod] != nil || live.map { hasOrdinal(ordinal, .init($0)) } == true)
     }
-    return surplus.map { "scaling it down deletes \(displayName(of: $0)), because of whenScaled: Delete" }
+    return surplus.map {
+      "scaling it down deletes \(displayName(of: $0)), because of whenScaled: Delete"
+    }
   }
 
   /// Returns a message if one of the StatefulSet's claims was deleted separately and is not

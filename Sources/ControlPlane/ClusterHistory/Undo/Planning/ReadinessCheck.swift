@@ -70,7 +70,9 @@ struct ReadinessCheck {
           $0.kind == "Pod" && $0.name.split(atLast: "-")?.0 == key.name[...]
         }
     }
-    if isPending { recordUnready(key, "a scale-down can still delete one of its claims", cause: nil) }
+    if isPending {
+      recordUnready(key, "a scale-down can still delete one of its claims", cause: nil)
+    }
   }
 
   private mutating func checkClaim(_ live: StoredObject, at key: ObjectKey) {
@@ -97,7 +99,8 @@ struct ReadinessCheck {
     guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
     else {
       let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))
-      return recordUnready(key, "it is not bound to its volume", cause: mayRead ? messages.last : nil)
+      return recordUnready(
+        key, "it is not bound to its volume", cause: mayRead ? messages.last : nil)
     }
     problems.append("\(reader.displayName(of: key)): \(loss)")
   }

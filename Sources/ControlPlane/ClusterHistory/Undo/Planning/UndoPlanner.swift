@@ -117,7 +117,8 @@ struct UndoPlanner {
     throws -> JSONObject?
   {
     let title = reader.displayName(of: undo.key)
-    let restoration = try ObjectRestoration(of: last, at: undo.key, deletion: deletion, selection, reader)
+    let restoration = try ObjectRestoration(
+      of: last, at: undo.key, deletion: deletion, selection, reader)
     guard let live = undo.live else {
       plan.notes += restoration.notes.map { "\(title): \($0)" }
       plan.problems += restoration.problems.map { "\(title): \($0)" }

@@ -65,7 +65,8 @@ struct ExpressionScope {
 
   private static let request: CELType = {
     let kind = objectType("GroupVersionKind", stringFields: ["group", "version", "kind"])
-    let resource = objectType("GroupVersionResource", stringFields: ["group", "version", "resource"])
+    let resource = objectType(
+      "GroupVersionResource", stringFields: ["group", "version", "resource"])
     let user = objectType(
       "UserInfo", stringFields: ["username", "uid"],
       ["groups": .list(.string), "extra": .map(.string, .list(.string))])
@@ -92,7 +93,8 @@ struct ExpressionScope {
       [
         "metadata": metadata,
         "spec": objectType("NamespaceSpec", stringFields: [], ["finalizers": .list(.string)]),
-        "status": objectType("NamespaceStatus", stringFields: ["phase"], ["conditions": .list(.dyn)]),
+        "status": objectType(
+          "NamespaceStatus", stringFields: ["phase"], ["conditions": .list(.dyn)]),
       ])
   }()
 }

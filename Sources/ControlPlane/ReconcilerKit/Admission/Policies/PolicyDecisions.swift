@@ -42,7 +42,9 @@ public struct PolicyDecisions {
       if !policy.failsOpen { applyActions(on: Failure(message: error.text), policy, binding) }
       return
     }
-    for annotation in policy.auditAnnotations { addAuditAnnotation(annotation, &evaluator, policy, binding) }
+    for annotation in policy.auditAnnotations {
+      addAuditAnnotation(annotation, &evaluator, policy, binding)
+    }
   }
 
   /// Records that a policy, or its binding if one is given, cannot be evaluated at all.
@@ -61,7 +63,9 @@ public struct PolicyDecisions {
   }
 
   public func denial(of request: AdmissionRequest) -> AdmissionDenial? {
-    firstDenial.map { AdmissionDenial(forbidding: request, $0.text, reason: $0.reason, includesCause: true) }
+    firstDenial.map {
+      AdmissionDenial(forbidding: request, $0.text, reason: $0.reason, includesCause: true)
+    }
   }
 
   public var notes: AdmissionNotes {
@@ -118,7 +122,8 @@ public struct PolicyDecisions {
   }
 
   private mutating func addAuditAnnotation(
-    _ annotation: NamedExpression, _ evaluator: inout ExpressionEvaluator, _ policy: AdmissionPolicy,
+    _ annotation: NamedExpression, _ evaluator: inout ExpressionEvaluator,
+    _ policy: AdmissionPolicy,
     _ binding: PolicyBinding
   ) {
     do {
@@ -158,7 +163,9 @@ public struct PolicyDecisions {
     ])
   }
 
-  private mutating func deny(_ failure: Failure, _ policy: AdmissionPolicy, _ binding: PolicyBinding?) {
+  private mutating func deny(
+    _ failure: Failure, _ policy: AdmissionPolicy, _ binding: PolicyBinding?
+  ) {
     guard firstDenial == nil else { return }
     firstDenial = (
       "\(Self.describe(policy, binding)) denied request: \(failure.message)", failure.reason

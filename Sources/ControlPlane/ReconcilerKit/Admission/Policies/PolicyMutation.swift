@@ -36,7 +36,8 @@ public struct PolicyMutation: Sendable {
     let type = kind.isCustom ? nil : Schema.kubernetes.type(of: kind)
     // Reject unknown fields. Otherwise a misspelled field, such as a security setting, would be
     // dropped silently.
-    if let type, let mutated = result.object, SchemaValidator.pruned(mutated, type: type) != mutated,
+    if let type, let mutated = result.object,
+      SchemaValidator.pruned(mutated, type: type) != mutated,
       SchemaValidator.pruned(object, type: type) == object
     {
       let problems = SchemaValidator.problems(in: mutated, type: type, requiresFields: false)

@@ -17,7 +17,11 @@ public enum PolicyTypeCheck {
       types.table.resource(apiVersion: $0.apiVersion, kind: $0.name)
     }
     let typed = kinds(of: untyped, among: types).map { kind in
-      (kind, AdmissionPolicy(json, object: celType(of: kind), params: params.map { celType(of: $0.kind) } ?? .dyn))
+      (
+        kind,
+        AdmissionPolicy(
+          json, object: celType(of: kind), params: params.map { celType(of: $0.kind) } ?? .dyn)
+      )
     }
     let fields: [(String, (AdmissionPolicy.Validation) -> AdmissionExpression?)] = [
       ("expression", \.expression), ("messageExpression", \.messageExpression),

@@ -58,7 +58,8 @@ public enum WebhookResponse: Equatable, Sendable {
       kind == "AdmissionReview"
       && ["admission.k8s.io/v1", "admission.k8s.io/v1beta1"].contains(version)
     guard isKnown || version.isEmpty || kind.isEmpty else {
-      return "no kind \(GoStringFormatting.quoted(kind)) is registered for version \(GoStringFormatting.quoted(version)) "
+      return
+        "no kind \(GoStringFormatting.quoted(kind)) is registered for version \(GoStringFormatting.quoted(version)) "
         + "in scheme \"k8s.io/apiserver/pkg/util/webhook/client.go:71\""
     }
     for (field, type) in [("allowed", "bool"), ("patch", "string"), ("warnings", "array")] {
@@ -86,7 +87,8 @@ public enum WebhookResponse: Equatable, Sendable {
     guard call.reviewVersion == "v1" else { return nil }
     let echoed = response["uid"]?.string ?? ""
     guard echoed == uid else {
-      return "expected response.uid=\(GoStringFormatting.quoted(uid)), got \(GoStringFormatting.quoted(echoed))"
+      return
+        "expected response.uid=\(GoStringFormatting.quoted(uid)), got \(GoStringFormatting.quoted(echoed))"
     }
     let (version, kind) = (review["apiVersion"]?.string ?? "", review["kind"]?.string ?? "")
     guard version == call.apiVersion, kind == "AdmissionReview" else {
@@ -101,7 +103,8 @@ public enum WebhookResponse: Equatable, Sendable {
     case (false, false, _): return "validating webhook may not return response.patchType"
     case (true, true, nil): return "webhook returned response.patch but not response.patchType"
     case (true, false, _): return "webhook returned response.patchType but not response.patch"
-    case (true, true, let other?): return "unsupported patch type \(GoStringFormatting.quoted(other))"
+    case (true, true, let other?):
+      return "unsupported patch type \(GoStringFormatting.quoted(other))"
     }
   }
 }

@@ -17,7 +17,9 @@ extension SchedulerProfile {
 
   /// `percentage` is the default if the profile does not set its own.
   init(_ field: JSONField, percentage: Int64) throws(JSONFieldError) {
-    try field.rejectUnknownMembers(["schedulerName", "percentageOfNodesToScore", "plugins", "pluginConfig"])
+    try field.rejectUnknownMembers([
+      "schedulerName", "percentageOfNodesToScore", "plugins", "pluginConfig",
+    ])
     var arguments: [String: JSONField] = [:]
     for entry in try field["pluginConfig"].list() {
       try entry.rejectUnknownMembers(["name", "args"])
@@ -62,7 +64,8 @@ extension SchedulerProfile {
     }
   }
 
-  private mutating func configurePlugin(_ plugin: String, _ args: JSONField) throws(JSONFieldError) {
+  private mutating func configurePlugin(_ plugin: String, _ args: JSONField) throws(JSONFieldError)
+  {
     func rejectFieldsOtherThan(_ names: String...) throws(JSONFieldError) {
       try args.rejectUnknownMembers(["apiVersion", "kind"] + names)
     }
@@ -80,20 +83,25 @@ extension SchedulerProfile {
         _ = try resource["name"].readChoice(of: ["cpu", "memory"])
       }
     // These arguments only limit kube-scheduler's search time, and are ignored.
-    case "DefaultPreemption": try rejectFieldsOtherThan("minCandidateNodesPercentage", "minCandidateNodesAbsolute")
+    case "DefaultPreemption":
+      try rejectFieldsOtherThan("minCandidateNodesPercentage", "minCandidateNodesAbsolute")
     case "VolumeBinding": try rejectFieldsOtherThan("bindTimeoutSeconds")
     default: try rejectFieldsOtherThan()
     }
   }
 
-  private static func parseResourceScores(_ args: JSONField?) throws(JSONFieldError) -> ResourceScores {
+  private static func parseResourceScores(_ args: JSONField?) throws(JSONFieldError)
+    -> ResourceScores
+  {
     var scores = ResourceScores()
     guard let strategy = args?["scoringStrategy"], strategy.isPresent else { return scores }
     try strategy.rejectUnknownMembers(["type", "resources", "requestedToCapacityRatio"])
     var resources: [ResourceScores.WeightedResource] = []
     for entry in try strategy["resources"].list() {
       try entry.rejectUnknownMembers(["name", "weight"])
-      guard let name = try entry["name"].ifPresent?.string() else { throw entry.expectationError("a name") }
+      guard let name = try entry["name"].ifPresent?.string() else {
+        throw entry.expectationError("a name")
+      }
       resources.append(
         .init(name: name, weight: max(1, try entry["weight"].ifPresent?.integer(in: 0...100) ?? 1)))
     }
@@ -102,12 +110,15 @@ extension SchedulerProfile {
     switch try strategy["type"].readChoice(of: types) {
     case "LeastAllocated": scores.strategy = .leastAllocated
     case "MostAllocated": scores.strategy = .mostAllocated
-    default: scores.strategy = .ratio(try parseShapePoints(strategy["requestedToCapacityRatio"]["shape"]))
+    default:
+      scores.strategy = .ratio(try parseShapePoints(strategy["requestedToCapacityRatio"]["shape"]))
     }
     return scores
   }
 
-  private static func parseShapePoints(_ field: JSONField) throws(JSONFieldError) -> [ResourceScores.ShapePoint] {
+  private static func parseShapePoints(_ field: JSONField) throws(JSONFieldError) -> [ResourceScores
+    .ShapePoint]
+  {
     var points: [ResourceScores.ShapePoint] = []
     for entry in try field.list() {
       try entry.rejectUnknownMembers(["utilization", "score"])
@@ -126,7 +137,9 @@ extension SchedulerProfile {
     return points
   }
 
-  private static func parseSpreadDefaults(_ args: JSONField) throws(JSONFieldError) -> SpreadScores.DefaultMaxSkews {
+  private static func parseSpreadDefaults(_ args: JSONField) throws(JSONFieldError)
+    -> SpreadScores.DefaultMaxSkews
+  {
     let (type, constraints) = (args["defaultingType"], try args["defaultConstraints"].list())
     guard type.isPresent, try type.readChoice(of: ["System", "List"]) == "List" else {
       guard constraints.isEmpty else {
@@ -139,7 +152,9 @@ extension SchedulerProfile {
       try entry.rejectUnknownMembers(["maxSkew", "topologyKey", "whenUnsatisfiable"])
       _ = try entry["whenUnsatisfiable"].readChoice(of: ["ScheduleAnyway"])
       let skew = try entry["maxSkew"].ifPresent?.integer(in: 1...Int64(Int32.max)) ?? 1
-      let key = try entry["topologyKey"].readChoice(of: ["kubernetes.io/hostname", NodeState.zoneLabel])
+      let key = try entry["topologyKey"].readChoice(of: [
+        "kubernetes.io/hostname", NodeState.zoneLabel,
+      ])
       if key == NodeState.zoneLabel { defaults.overZones = skew } else { defaults.overNodes = skew }
     }
     return defaults

@@ -44,7 +44,8 @@ struct DeviceAllocationTracker {
   }
 
   /// Records that the pod is placed on a node, and returns the next writes for its claims.
-  mutating func reserveDevices(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState) -> [Step]
+  mutating func reserveDevices(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState)
+    -> [Step]
   {
     guard let outcome = filter.allocationResult(on: node) else { return [] }
     usage = outcome.usage

@@ -54,7 +54,9 @@ final class DeviceFilter {
     if let known = searches[node.name] { return known }
     let result = Result { () throws(FilterFailure) in
       for selector in allocations.compactMap(\.?.nodeSelector)
-      where !selector.nodeSelectorTerms.contains(where: { ParsedNodeSelectorTerm($0).matches(node.meta) }) {
+      where !selector.nodeSelectorTerms.contains(where: {
+        ParsedNodeSelectorTerm($0).matches(node.meta)
+      }) {
         throw .claimElsewhere
       }
       var search = DeviceSearch(

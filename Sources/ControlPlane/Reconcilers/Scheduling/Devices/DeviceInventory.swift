@@ -41,7 +41,8 @@ struct OfferedDevice {
   }
 
   fileprivate func isReachable(from candidate: ObjectMeta) -> Bool {
-    node ?? candidate.name == candidate.name && term.map { ParsedNodeSelectorTerm($0).matches(candidate) } ?? true
+    node ?? candidate.name == candidate.name
+      && term.map { ParsedNodeSelectorTerm($0).matches(candidate) } ?? true
   }
 }
 

@@ -3,7 +3,8 @@ import Objects
 /// The filters that depend on the placement of other pods: PodTopologySpread and InterPodAffinity.
 enum InterPodFilters {
   static func firstFailure(in topology: TopologyCounts, by node: NodeState) -> FilterFailure? {
-    topology.isEmpty ? nil : podTopologySpreadFailure(topology, node) ?? interPodAffinityFailure(topology, node)
+    topology.isEmpty
+      ? nil : podTopologySpreadFailure(topology, node) ?? interPodAffinityFailure(topology, node)
   }
 
   static func allFailures(in topology: TopologyCounts, by node: NodeState) -> [FilterFailure] {

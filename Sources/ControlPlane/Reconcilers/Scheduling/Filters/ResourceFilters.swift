@@ -33,7 +33,8 @@ enum ResourceFilters {
       }
   }
 
-  private static func nodeResourcesFitFailures(_ pod: PodRequirements, _ node: NodeState) -> [FilterFailure]
+  private static func nodeResourcesFitFailures(_ pod: PodRequirements, _ node: NodeState)
+    -> [FilterFailure]
   {
     var failures: [FilterFailure] = []
     if node.podCount >= node.info.podsMax { failures.append(.tooManyPods) }

@@ -9,25 +9,33 @@ enum StaticFilters {
   /// There is no NodeName filter, because a pod with a node name is already bound. A node that is
   /// not ready is excluded by its taint.
   static func firstFailure(of pod: PodRequirements, by node: NodeState) -> FilterFailure? {
-    nodeUnschedulableFailure(pod, node) ?? taintTolerationFailure(pod, node) ?? nodeAffinityFailure(pod, node)
+    nodeUnschedulableFailure(pod, node) ?? taintTolerationFailure(pod, node)
+      ?? nodeAffinityFailure(pod, node)
   }
 
   static func allFailures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
-    [nodeUnschedulableFailure, taintTolerationFailure, nodeAffinityFailure].compactMap { $0(pod, node) }
+    [nodeUnschedulableFailure, taintTolerationFailure, nodeAffinityFailure].compactMap {
+      $0(pod, node)
+    }
   }
 
-  private static func nodeUnschedulableFailure(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure?
+  private static func nodeUnschedulableFailure(_ pod: PodRequirements, _ node: NodeState)
+    -> FilterFailure?
   {
     guard node.info.isUnschedulable else { return nil }
     return pod.tolerations.contains { $0.tolerates(cordon) } ? nil : .unschedulable
   }
 
-  private static func taintTolerationFailure(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
+  private static func taintTolerationFailure(_ pod: PodRequirements, _ node: NodeState)
+    -> FilterFailure?
+  {
     let taint = pod.firstUntoleratedTaint(node.info.taints) { $0 != .preferNoSchedule }
     return taint.map { .taint(key: $0.key, value: $0.value) }
   }
 
-  private static func nodeAffinityFailure(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
+  private static func nodeAffinityFailure(_ pod: PodRequirements, _ node: NodeState)
+    -> FilterFailure?
+  {
     !pod.hasNodeConstraints || pod.selects(node.meta) ? nil : .affinity
   }
 }

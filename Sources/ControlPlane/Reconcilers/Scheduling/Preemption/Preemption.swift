@@ -43,7 +43,8 @@ struct Preemption {
     budgets: inout DisruptionBudgetTracker
   ) -> Result<NodeAndVictims, Failure> {
     if let nodeIndex = signature.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }),
-      case .success(let choice) = selectVictims(at: nodeIndex, in: snapshot, earlierVictims, &budgets)
+      case .success(let choice) = selectVictims(
+        at: nodeIndex, in: snapshot, earlierVictims, &budgets)
     {
       return .success(choice)
     }

@@ -50,7 +50,9 @@ struct ClusterChanges {
   }
 
   /// Returns whether the pod might fit now, or a node now rejects it for a different reason.
-  func mayAffectScheduling(_ signature: PodSchedulingSignature, in snapshot: SchedulerSnapshot) -> Bool {
+  func mayAffectScheduling(_ signature: PodSchedulingSignature, in snapshot: SchedulerSnapshot)
+    -> Bool
+  {
     let (pod, hasClaims) = (signature.requirements, signature.claimOwnerUID != nil)
     let hasInterPodTerms =
       signature.podClass.interPodTerms != nil || !snapshot.classesWithAffinity.isEmpty
@@ -59,7 +61,8 @@ struct ClusterChanges {
     if podClasses.contains(where: topology.isAffected) { return true }
     let canPreempt = signature.mayPreempt && snapshot.hasPod(below: signature.priority)
     for name in freed {
-      guard let node = snapshot.node(named: name), StaticFilters.firstFailure(of: pod, by: node) == nil
+      guard let node = snapshot.node(named: name),
+        StaticFilters.firstFailure(of: pod, by: node) == nil
       else { continue }
       if canPreempt || ResourceFilters.fits(pod, on: node) { return true }
     }

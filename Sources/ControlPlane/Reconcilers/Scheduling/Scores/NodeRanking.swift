@@ -37,7 +37,8 @@ struct NodeRanking {
   /// Returns the best node of each heap. Every call must be for equivalent pods and the same
   /// profile.
   mutating func bestCandidates(
-    for signature: PodSchedulingSignature, _ profile: SchedulerProfile, in snapshot: SchedulerSnapshot,
+    for signature: PodSchedulingSignature, _ profile: SchedulerProfile,
+    in snapshot: SchedulerSnapshot,
     random: inout PRNG
   ) -> CandidateNodes {
     if let changed = version.flatMap(snapshot.changedNodeIndexes) {
@@ -72,12 +73,15 @@ struct NodeRanking {
       zone: node.zone, images: signature.images.map { node.findImage($0)?.bytes })
     let score =
       profile.weight(of: .nodeResourcesFit) * profile.resources.fitScore(pod, on: node)
-      + profile.weight(of: .balancedAllocation) * ResourceScores.balancedAllocationScore(pod, on: node)
+      + profile.weight(of: .balancedAllocation)
+      * ResourceScores.balancedAllocationScore(pod, on: node)
     heaps[traits, default: Heap()].insert(
       HeapEntry(score: score, tieBreaker: tieBreaker, nodeIndex: nodeIndex, version: node.version))
   }
 
-  private mutating func bestNodeIndex(of traits: NodeScoringTraits, in snapshot: SchedulerSnapshot) -> Int? {
+  private mutating func bestNodeIndex(of traits: NodeScoringTraits, in snapshot: SchedulerSnapshot)
+    -> Int?
+  {
     while let entry = heaps[traits]?.first {
       let exists = entry.nodeIndex < snapshot.nodes.count
       if exists, snapshot.nodes[entry.nodeIndex].version == entry.version { return entry.nodeIndex }

@@ -39,15 +39,19 @@ struct NodeScores {
     let pod = signature.requirements
     switch plugin {
     case .taintToleration:
-      return Self.normalizedScores(scoreEachCandidate { Self.untoleratedTaintCount(pod, $0) }).map { Score.max - $0 }
+      return Self.normalizedScores(scoreEachCandidate { Self.untoleratedTaintCount(pod, $0) }).map {
+        Score.max - $0
+      }
     case .nodeAffinity:
       return pod.preferredNodes.isEmpty
         ? nil : Self.normalizedScores(scoreEachCandidate { Self.nodeAffinityWeight(pod, $0) })
     case .podTopologySpread: return spreading?.scores
     case .interPodAffinity: return interPodAffinity
     case .nodeResourcesFit: return scoreEachCandidate { profile.resources.fitScore(pod, on: $0) }
-    case .balancedAllocation: return scoreEachCandidate { ResourceScores.balancedAllocationScore(pod, on: $0) }
-    case .imageLocality: return snapshot.imageNodeCounts.isEmpty ? nil : scoreEachCandidate(imageLocalityScore)
+    case .balancedAllocation:
+      return scoreEachCandidate { ResourceScores.balancedAllocationScore(pod, on: $0) }
+    case .imageLocality:
+      return snapshot.imageNodeCounts.isEmpty ? nil : scoreEachCandidate(imageLocalityScore)
     }
   }
 

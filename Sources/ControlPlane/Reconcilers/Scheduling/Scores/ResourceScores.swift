@@ -4,7 +4,9 @@ import Objects
 /// nodes.
 struct ResourceScores: Equatable {
   var strategy = Strategy.leastAllocated
-  var resources = [WeightedResource(name: "cpu", weight: 1), WeightedResource(name: "memory", weight: 1)]
+  var resources = [
+    WeightedResource(name: "cpu", weight: 1), WeightedResource(name: "memory", weight: 1),
+  ]
 
   enum Strategy: Hashable {
     case leastAllocated

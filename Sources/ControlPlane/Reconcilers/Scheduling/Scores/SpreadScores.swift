@@ -16,7 +16,9 @@ struct SpreadScores {
   }
 
   /// Scores by a pod's own `ScheduleAnyway` constraints.
-  init(_ spreads: [SpreadConstraintCounts], _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot) {
+  init(
+    _ spreads: [SpreadConstraintCounts], _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot
+  ) {
     requiresLabels = true
     for spread in spreads where !spread.term.isRequired {
       let domains = candidates.indexes.map {
@@ -42,7 +44,9 @@ struct SpreadScores {
     }
   }
 
-  private mutating func addConstraint(_ domains: [String?], _ counts: [String: Int64], maxSkew: Int64) {
+  private mutating func addConstraint(
+    _ domains: [String?], _ counts: [String: Int64], maxSkew: Int64
+  ) {
     let distinct = Set(domains.lazy.compactMap { $0 }).count
     columns.append((domains.map { $0.map { counts[$0] ?? 0 } }, distinct, maxSkew))
   }

@@ -47,14 +47,18 @@ struct PodClassIndex {
     return found
   }
 
-  private func smallestCandidateSets(meetingOneOf requirements: Requirements) -> [Set<PodEquivalenceClass>]? {
+  private func smallestCandidateSets(meetingOneOf requirements: Requirements) -> [Set<
+    PodEquivalenceClass
+  >]? {
     func totalCount(_ sets: [Set<PodEquivalenceClass>]) -> Int { sets.reduce(0) { $0 + $1.count } }
     return requirements.map { name, values in
       values.compactMap { byLabel[Label(name: name, value: $0)] }
     }.min { totalCount($0) < totalCount($1) }
   }
 
-  private static func labels(of podClass: PodEquivalenceClass) -> [Label] { podClass.labels.map(Label.init) }
+  private static func labels(of podClass: PodEquivalenceClass) -> [Label] {
+    podClass.labels.map(Label.init)
+  }
 
   private static func labels(requiredBy term: ParsedPodAffinityTerm) -> [Label] {
     term.requiredValues.filter { $0.values.count == 1 }.map {

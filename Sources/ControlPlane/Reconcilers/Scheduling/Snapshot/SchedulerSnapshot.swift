@@ -84,7 +84,9 @@ struct SchedulerSnapshot {
     if let group = assigned.group, podClass.state == .active { groups.adjustCount(group, by: step) }
     if let siblings = assigned.siblings, podClass.state != .terminating {
       siblingCounts[siblings, default: SiblingCounts()].byNode.adjustCount(nodeIndex, by: step)
-      if let zone = nodes[nodeIndex].zone { siblingCounts[siblings]?.byZone.adjustCount(zone, by: step) }
+      if let zone = nodes[nodeIndex].zone {
+        siblingCounts[siblings]?.byZone.adjustCount(zone, by: step)
+      }
       if step < 0, siblingCounts[siblings]?.byNode.isEmpty == true { siblingCounts[siblings] = nil }
     }
     markNodeChanged(nodeIndex)

@@ -67,7 +67,9 @@ struct TopologyCounts {
   /// Returns whether adding or removing a pod of that class can change a filter's result.
   func isAffected(by podClass: PodEquivalenceClass) -> Bool {
     relations(of: podClass).contains { $0.role != .preferred && $0.role != .existingAffinity }
-      || (own.interPodTerms?.spread ?? []).contains { $0.isRequired && isCounted(podClass, for: $0) }
+      || (own.interPodTerms?.spread ?? []).contains {
+        $0.isRequired && isCounted(podClass, for: $0)
+      }
   }
 
   /// Counts pods that are added to a node, or removed if `step` is negative.
@@ -90,7 +92,10 @@ struct TopologyCounts {
 
   private func relations(of other: PodEquivalenceClass) -> [Relation] {
     var found: [Relation] = []
-    func addRelations(_ role: RelationKind, _ terms: [ParsedPodAffinityTerm]?, about pod: PodEquivalenceClass, weight: Int64 = 1) {
+    func addRelations(
+      _ role: RelationKind, _ terms: [ParsedPodAffinityTerm]?, about pod: PodEquivalenceClass,
+      weight: Int64 = 1
+    ) {
       for term in terms ?? [] where selects(term, pod) {
         found.append((role, term.topologyKey, weight))
       }

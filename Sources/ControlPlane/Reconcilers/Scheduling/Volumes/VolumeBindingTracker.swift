@@ -27,7 +27,8 @@ struct VolumeBindingTracker {
   }
 
   /// Returns nil for a pod without claims.
-  mutating func makeVolumeFilter(for pod: StoredObject) throws(UnschedulableError) -> VolumeFilter? {
+  mutating func makeVolumeFilter(for pod: StoredObject) throws(UnschedulableError) -> VolumeFilter?
+  {
     var filter = VolumeFilter()
     for key in pod.claimKeys {
       let claim = try requireUsableClaim(key, of: pod)

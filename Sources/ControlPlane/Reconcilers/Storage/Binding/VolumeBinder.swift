@@ -41,20 +41,24 @@ public struct VolumeBinder: Reconciler {
     }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(let key) = key else { return .nothing }
     if let claim = VolumeClaim(view[key]) {
       return ClaimBindingPlanner(claim: claim, view: view, context: context).plan
     }
     guard let volume = PersistentVolume(view[key]) else { return .nothing }
     let plan = VolumeReleasePlanner(volume: volume, view: view, now: context.now).plan
-    return plan == .nothing && volume.isFree ? planBindingOfFreeVolume(volume, in: view, context: context) : plan
+    return plan == .nothing && volume.isFree
+      ? planBindingOfFreeVolume(volume, in: view, context: context) : plan
   }
 
   /// Binds one claim that the free volume satisfies. The claim may choose a better fitting volume,
   /// so this volume is requeued.
-  private func planBindingOfFreeVolume(_ volume: PersistentVolume, in view: ClusterView, context: PlanContext) -> ReconcilePlan
-  {
+  private func planBindingOfFreeVolume(
+    _ volume: PersistentVolume, in view: ClusterView, context: PlanContext
+  ) -> ReconcilePlan {
     func makeBindingPlanner(_ object: StoredObject) -> ClaimBindingPlanner? {
       VolumeClaim(object).map { ClaimBindingPlanner(claim: $0, view: view, context: context) }
     }

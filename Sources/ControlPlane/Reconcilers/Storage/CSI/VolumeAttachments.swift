@@ -19,7 +19,9 @@ struct VolumeAttachments {
     var users: [String: [NodeVolumeAttachment.ConsumerPod]] = [:]
     for case .desiredVolume(let node, _) in members.map(\.key) { users[node] = [] }
     for volume in volumes {
-      guard let claim = volume.reservingClaim(in: view), claim.volumeName == volume.name else { continue }
+      guard let claim = volume.reservingClaim(in: view), claim.volumeName == volume.name else {
+        continue
+      }
       for pod in view.members(of: .users(ofClaim: claim.key)) {
         guard let info = pod.pod, !info.isTerminal, view[.actualNode(info.node)] != nil,
           view[ObjectKey(.node, name: info.node)] != nil
@@ -40,7 +42,9 @@ struct VolumeAttachments {
     for node in nodes {
       if node.phase == nil, node.isExclusive {
         if let other = attachedNodes.first(where: { $0 != node.node }) ?? attachingNode {
-          events += node.waitingPodWarnings("FailedAttachVolume") { multiAttachMessage(over: $0, with: other) }
+          events += node.waitingPodWarnings("FailedAttachVolume") {
+            multiAttachMessage(over: $0, with: other)
+          }
           continue
         }
         attachingNode = node.node

@@ -56,7 +56,9 @@ public struct LocalProvisioner: Reconciler {
     namespace.map { VolumeRecovery.ownerUID(ofNamespace: $0.meta) }
   }
 
-  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
     guard case .key(.desiredVolume(let node, let name)) = key,
       let location = LocalVolumeID(node: node, name: name)
     else { return .nothing }

@@ -23,11 +23,13 @@ struct LocalVolumeCreation {
   private var request: LocalVolumeRequest? {
     guard let claim = VolumeClaim(view.object(uid: location.claimUID)),
       LocalVolumeID(of: claim.object) == location, view[location.volumeKey] == nil,
-      claim.meta.annotations[PendingClaimPlanner.provisionerAnnotation] == LocalProvisioner.identity,
+      claim.meta.annotations[PendingClaimPlanner.provisionerAnnotation]
+        == LocalProvisioner.identity,
       claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
-    var request = LocalVolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwnerUID(in: view))
+    var request = LocalVolumeRequest(
+      claim: claim, storage: storage, owner: claim.volumeOwnerUID(in: view))
     // Once the request has been sent, keep its setting. A quota may be added while the node is
     // creating the volume, and the result must match the desired state that the node received.
     if case .create(let bytes) = operation.desired {
@@ -75,7 +77,9 @@ struct LocalVolumeCreation {
     }
   }
 
-  private func makeSuccessEvent(_ claim: VolumeClaim, unlimitedBecause reason: String?) -> PlannedEvent {
+  private func makeSuccessEvent(_ claim: VolumeClaim, unlimitedBecause reason: String?)
+    -> PlannedEvent
+  {
     let caveat = reason.map { " as a plain directory, whose size is not enforced: \($0)" }
     return PlannedEvent(
       regarding: claim.object, type: caveat == nil ? .normal : .warning,
@@ -85,7 +89,9 @@ struct LocalVolumeCreation {
 
   /// Removes the selected-node annotation, so that the scheduler chooses again. If it chooses the
   /// same unresponsive node, the claim waits for the pending deletion, which prevents a loop.
-  private func planRescheduling(_ request: LocalVolumeRequest, because state: String) -> ReconcilePlan {
+  private func planRescheduling(_ request: LocalVolumeRequest, because state: String)
+    -> ReconcilePlan
+  {
     // A volume that is being recovered cannot be rescheduled, because no other node has its data.
     if case .recover = request.desiredState {
       return .recording([request.makeFailureEvent("node \"\(location.node)\" \(state)")], in: view)
@@ -93,7 +99,9 @@ struct LocalVolumeCreation {
     var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
     updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
     var intents: [WriteIntent] = [.update(from: request.claim.object, to: updated.json)]
-    if case .create = operation.desired { intents.append(operation.desiredStateIntent(.deleteIfEmpty)) }
+    if case .create = operation.desired {
+      intents.append(operation.desiredStateIntent(.deleteIfEmpty))
+    }
     return ReconcilePlan([
       Step(
         intents,
@@ -110,12 +118,15 @@ struct LocalVolumeCreation {
     guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
     let entryRevision = operation.entry?.modRevision ?? 0
     return view.syncedRevision < entryRevision
-      ? .waiting(for: entryRevision) : planGuardedWrites([operation.desiredStateIntent(.deleteIfEmpty)])
+      ? .waiting(for: entryRevision)
+      : planGuardedWrites([operation.desiredStateIntent(.deleteIfEmpty)])
   }
 
   /// Returns a plan that requires the PersistentVolume, the claim that the Event is about, and that
   /// claim's namespace to be unchanged.
-  private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil) -> ReconcilePlan {
+  private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil)
+    -> ReconcilePlan
+  {
     let claim = VolumeClaim(event?.regarding).map {
       [Guard.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]
     }

@@ -35,7 +35,8 @@ struct FilterFailureDetails {
     case .ports: return portConflicts
     case .affinity: return labels
     case .spread: return skews
-    case .podAntiAffinity: return describePodCounts(.antiAffinity) + " matching the pod's anti-affinity"
+    case .podAntiAffinity:
+      return describePodCounts(.antiAffinity) + " matching the pod's anti-affinity"
     case .existingAntiAffinity:
       return describePodCounts(.existingAntiAffinity) + " with anti-affinity to the pod"
     case .podAffinity:
@@ -80,7 +81,8 @@ struct FilterFailureDetails {
   private func describePodCounts(_ role: TopologyCounts.RelationKind) -> String {
     formatList(
       filters.topology.domainCounts.filter { $0.role == role && $0.podCount(at: node) > 0 }
-        .map { "\(describeDomain($0.topologyKey)) has \(pluralize($0.podCount(at: node), "pod"))" }.sorted())
+        .map { "\(describeDomain($0.topologyKey)) has \(pluralize($0.podCount(at: node), "pod"))" }
+        .sorted())
   }
 
   private func describeDomain(_ key: String) -> String {

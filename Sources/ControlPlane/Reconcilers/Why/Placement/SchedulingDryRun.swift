@@ -45,7 +45,8 @@ struct SchedulingDryRun {
     let needed = group.minimum - (snapshot.groups[group.name] ?? 0)
     var held: Int64 = 0
     for other in view.pods(onNode: "")
-    where held < needed - 1 && other.key != pod.key && other.isActivePod && other.isInSamePodGroup(of: pod)
+    where held < needed - 1 && other.key != pod.key && other.isActivePod
+      && other.isInSamePodGroup(of: pod)
     {
       let signature = PodSchedulingSignature(other)
       let filters = NodeFilters(
@@ -60,7 +61,8 @@ struct SchedulingDryRun {
 
   /// Returns the volume filter. Claims that block every node are explained before any node is
   /// evaluated.
-  private static func makeVolumeFilter(of pod: StoredObject, in view: ClusterView) -> VolumeFilter? {
+  private static func makeVolumeFilter(of pod: StoredObject, in view: ClusterView) -> VolumeFilter?
+  {
     var tracker = VolumeBindingTracker(view)
     return try? tracker.makeVolumeFilter(for: pod)
   }
@@ -78,7 +80,8 @@ struct SchedulingDryRun {
     for node in nodes {
       let failures = filters.firstFilterFailures(by: node)
       names[
-        formatList(failures.map(FilterFailureDetails(filters: filters, node: node).describeBlocker)),
+        formatList(
+          failures.map(FilterFailureDetails(filters: filters, node: node).describeBlocker)),
         default: []
       ].append(node.name)
     }
@@ -93,7 +96,10 @@ struct SchedulingDryRun {
   var verdicts: [[String]] {
     let rows = nodes.flatMap { node in
       filters.allFailures(by: node).map {
-        [node.name, $0.filter, FilterFailureDetails(filters: filters, node: node).detailText(of: $0)]
+        [
+          node.name, $0.filter,
+          FilterFailureDetails(filters: filters, node: node).detailText(of: $0),
+        ]
       }
     }
     return [["NODE", "FILTER", "VERDICT"]] + rows
@@ -131,7 +137,9 @@ struct SchedulingDryRun {
     guard signature.mayPreempt else { return .blocked(.notEligible) }
     var budgets = DisruptionBudgetTracker(view)
     let preemption = Preemption(for: signature, filters)
-    switch preemption.chooseNodeAndVictims(in: snapshot, from: 0, earlierVictims: [], budgets: &budgets) {
+    switch preemption.chooseNodeAndVictims(
+      in: snapshot, from: 0, earlierVictims: [], budgets: &budgets)
+    {
     case .success(let choice): return .possible(node: snapshot.nodes[choice.nodeIndex].name)
     case .failure(let failure): return .blocked(failure == .budget ? .budget : .notHelpful)
     }

@@ -95,7 +95,8 @@ struct SchedulingSuggestions {
   private var deletion: String? {
     let bare = dryRun.nodes.lazy.flatMap(\.assignedPods).map(\.pod)
     return bare.first {
-      $0.meta.controller == nil && !$0.indexFields.node.isEmpty && requiredRemovalCount(of: [$0]) != nil
+      $0.meta.controller == nil && !$0.indexFields.node.isEmpty
+        && requiredRemovalCount(of: [$0]) != nil
     }
     .map {
       $0.meta.isBeingDeleted
@@ -162,7 +163,8 @@ struct SchedulingSuggestions {
   private var taint: String? {
     for node in nodes(failingOnly: { if case .taint = $0 { true } else { false } }) {
       guard case .taint(let key, _)? = dryRun.filters.firstFilterFailures(by: node).first,
-        !key.hasPrefix("node.kubernetes.io/"), fitsAfterChange(on: node, { Self.removeTaint(key, from: &$0) })
+        !key.hasPrefix("node.kubernetes.io/"),
+        fitsAfterChange(on: node, { Self.removeTaint(key, from: &$0) })
       else { continue }
       return "if you tolerate the taint \(key) or remove it from \(node.name)"
     }

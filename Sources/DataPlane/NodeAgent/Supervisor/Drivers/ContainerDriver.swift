@@ -22,7 +22,8 @@ protocol ContainerDriver: AnyObject {
   var wasOutOfMemory: Bool { get }
   /// The resource usage of the container's processes, or nil if they have no cgroup.
   var resourceUsage: AttemptUsage? { get }
-  /// Cancels a `create` or `unpause` in progress. Nothing more is created or reported for it.
+  /// Cancels a `createMainProcess` or `unpause` in progress. Nothing more is created or reported
+  /// for it.
   func cancelStart() throws(Errno)
 }
 

@@ -30,7 +30,8 @@ final class HostProcessDriver: ContainerDriver {
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
   ) throws(HostFailure) {
     let launch = try withHostFailure(to: "start \(spec.arguments[0])") { () throws(Errno) in
-      _ = try cgroups.createCgroup(groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
+      _ = try cgroups.createCgroup(
+        groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
       return try self.launch(spec.arguments, stdio) { specification throws(Errno) in
         let gated = try PausedChildProcess(specification)
         let pid = gated.pid
@@ -76,7 +77,9 @@ final class HostProcessDriver: ContainerDriver {
     by start: (ProcessSpecification) throws(Errno) -> Int32
   ) throws(Errno) -> LaunchedProcess {
     let environment = ContainerEnvironment(Machine.environment).merged(with: spec.environment)
-    guard let path = Process.findExecutable(command[0], path: environment.searchPath) else { throw .notFound }
+    guard let path = Process.findExecutable(command[0], path: environment.searchPath) else {
+      throw .notFound
+    }
     var specification = ProcessSpecification(path)
     specification.arguments = command
     specification.environment = environment.assignments
@@ -112,7 +115,8 @@ final class HostProcessDriver: ContainerDriver {
   ) throws(HostFailure) {
     let cgroups = try findCgroups()
     let group = cgroups.existingCgroup(directory.pod.cgroupName(container: directory.container))
-    try withHostFailure(to: "stop the processes of container \(directory.container)") { () throws(Errno) in
+    try withHostFailure(to: "stop the processes of container \(directory.container)") {
+      () throws(Errno) in
       let killer = ContainerProcessKiller(
         process: process, boot: boot, groupFiles: group.processFiles)
       guard try killer.killAndWait(timeout: killTimeout) else { throw .timedOut }

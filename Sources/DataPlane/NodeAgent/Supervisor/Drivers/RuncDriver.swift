@@ -67,7 +67,8 @@ final class RuncDriver: ContainerDriver {
     let volumes = VolumeDirectories(context.directory)
     try bundle.create(
       spec, in: sandbox, qosClass: pod.desiredState.oomQoSClass,
-      mounts: volumes.prepareBindMounts(oci.mounts, container: spec.name, users: sandbox.users) + messageMounts,
+      mounts: volumes.prepareBindMounts(oci.mounts, container: spec.name, users: sandbox.users)
+        + messageMounts,
       processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
     let program = try runtimeProgramPath()
     try withHostFailure(to: "run \(program)") { () throws(Errno) in
@@ -157,7 +158,8 @@ final class RuncDriver: ContainerDriver {
   func run(
     _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
   ) throws(HostFailure) {
-    var process = try bundle.execProcessJSON(command, isTerminal: stdio.isTerminal).object ?? JSONObject()
+    var process =
+      try bundle.execProcessJSON(command, isTerminal: stdio.isTerminal).object ?? JSONObject()
     if case .terminal(let columns, let rows) = stdio {
       process["consoleSize"] = [
         "width": .number(JSONNumber(Int64(columns))), "height": .number(JSONNumber(Int64(rows))),
@@ -166,7 +168,9 @@ final class RuncDriver: ContainerDriver {
     let program = try runtimeProgramPath()
     try withHostFailure(to: "run \(program)") { () throws(Errno) in
       let call = try RuncInvocation(program, context)
-      let arguments = ["exec", "--detach", "--process", try call.writeProcessFile(of: .object(process))]
+      let arguments = [
+        "exec", "--detach", "--process", try call.writeProcessFile(of: .object(process)),
+      ]
       try call.start(arguments, id: id, root: directory.runcRoot, stdio, then: completion)
     }
   }

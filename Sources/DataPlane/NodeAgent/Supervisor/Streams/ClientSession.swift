@@ -16,7 +16,7 @@ protocol StreamTarget: AnyObject {
 
 /// One client of a pod's `streams` socket; see `SupervisorFrame`.
 ///
-///     opening --open--> waiting --targetIsReady--> streaming --finish--> finished --> closed
+///     opening --open--> waiting --startStreaming--> streaming --finish--> finished --> closed
 final class ClientSession: TCPConnectionDelegate {
   private(set) var request: StreamRequest?
   /// The process that this session is connected to. The code that serves the request sets it.

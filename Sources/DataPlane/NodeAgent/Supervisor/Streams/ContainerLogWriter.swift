@@ -92,7 +92,8 @@ final class ContainerLogWriter {
     rotation = logs.settings.rotation
     let rotated = try PodLogFiles.rotatedFiles(of: path)
     for old in rotated.dropLast(rotation.filesMax - 2) { try Mounts.removeTree(old) }
-    let suffix = LogRotation.nextRotationSuffix(at: time, after: rotated.last?.removingPrefix(path + "."))
+    let suffix = LogRotation.nextRotationSuffix(
+      at: time, after: rotated.last?.removingPrefix(path + "."))
     // The file is missing if the previous rotation failed after the rename.
     try ignoringErrno(.notFound) { () throws(Errno) in
       try Files.rename(path, to: "\(path).\(suffix)")

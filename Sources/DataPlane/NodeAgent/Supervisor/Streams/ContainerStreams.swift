@@ -57,7 +57,11 @@ final class ContainerStreams: StreamTarget {
 
   /// Starts reading. Until the process is created, its streams contain only runc's own errors.
   func connect(to launch: LaunchedProcess) throws(Errno) {
-    if let terminal = launch.terminal { try holdStdinOpen(terminal) } else { try startReadingFIFOs() }
+    if let terminal = launch.terminal {
+      try holdStdinOpen(terminal)
+    } else {
+      try startReadingFIFOs()
+    }
   }
 
   /// Reconnects to the streams after the previous supervisor was lost.

@@ -26,7 +26,8 @@ final class ExecProcess: StreamTarget {
     // pipe.
     let requested =
       request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
-    let pipes = try withHostFailure(to: "create the command's standard streams") { () throws(Errno) in
+    let pipes = try withHostFailure(to: "create the command's standard streams") {
+      () throws(Errno) in
       try requested.map { isRequested throws(Errno) in
         isRequested ? try SharedDescriptor.makePipe() : nil
       }
@@ -39,7 +40,9 @@ final class ExecProcess: StreamTarget {
       switch outcome {
       case .success(let launch):
         processStarted(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? supervisorEnds)
-        if ContainerControl.ExecOptions(request.command).isDetached { session?.finish(.exited(code: 0)) }
+        if ContainerControl.ExecOptions(request.command).isDetached {
+          session?.finish(.exited(code: 0))
+        }
       case .failure(let failure): session?.finish(.failed(failure.message))
       }
     }

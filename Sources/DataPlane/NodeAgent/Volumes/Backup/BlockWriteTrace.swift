@@ -46,7 +46,9 @@ final class BlockWriteTrace: Sendable {
   /// Starts to record. `device` is a name such as `loop0`.
   init(device: String, sizeBytes: UInt64, in directory: TracefsDirectory) throws(Errno) {
     let block = "/sys/block/" + device
-    let numbers = Files.readKernelFile(block + "/dev").split { !$0.isNumber }.compactMap { UInt32($0) }
+    let numbers = Files.readKernelFile(block + "/dev").split { !$0.isNumber }.compactMap {
+      UInt32($0)
+    }
     // I/O statistics are required, because lost trace events cannot be detected without them.
     guard numbers.count == 2, Files.readKernelFile(block + "/queue/iostats").hasPrefix("1") else {
       throw .notFound

@@ -32,7 +32,9 @@ struct DirectoryCopy: VolumeCopy {
     else { return }
     // Sync first, because a write to a memory-mapped page updates the file's timestamp only if the
     // page is clean.
-    try withHostFailure(to: "sync \(source)") { () throws(Errno) in try Files.syncFileSystem(of: source) }
+    try withHostFailure(to: "sync \(source)") { () throws(Errno) in
+      try Files.syncFileSystem(of: source)
+    }
     for file in files where !Files.exists("\(work)/\(file.version)") {
       // A file that was removed or cannot be read is left for `copyWhileFrozen`.
       try? copyInAdvance(file)
@@ -57,7 +59,8 @@ struct DirectoryCopy: VolumeCopy {
 
   /// A running pod can replace any part of the path by a link, so cp gets the opened file.
   private func copyInAdvance(_ file: LargeFile) throws {
-    let opened = try Files.resolvePath(file.path, in: Files.open(source, [.read, .directory]), .beneath)
+    let opened = try Files.resolvePath(
+      file.path, in: Files.open(source, [.read, .directory]), .beneath)
     defer { extendLifetime(opened) }
     let status = try opened.status()
     guard status.kind == .file, file.version.hasPrefix(bytes: "\(status.inode)_") else { return }

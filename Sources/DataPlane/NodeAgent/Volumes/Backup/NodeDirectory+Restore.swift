@@ -54,11 +54,14 @@ extension NodeDirectory {
       try volume.create(bytes: bytes, unlimitedReason: unlimitedReason, replaces: replaces) {
         root throws(HostFailure) in
         let run = try SubprocessResult(
-          TarProgram.extractArchiveCommand(tar, volume: source ?? name, from: archive, to: root), input: Bytes(),
+          TarProgram.extractArchiveCommand(tar, volume: source ?? name, from: archive, to: root),
+          input: Bytes(),
           timeout: .seconds(86_400))
         // tar only warns about an extended attribute that it cannot set.
         guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.errorSummary) }
-        try withHostFailure(to: "sync \(root)") { () throws(Errno) in try Files.syncFileSystem(of: root) }
+        try withHostFailure(to: "sync \(root)") { () throws(Errno) in
+          try Files.syncFileSystem(of: root)
+        }
       }
     }
     do throws(HostFailure) {

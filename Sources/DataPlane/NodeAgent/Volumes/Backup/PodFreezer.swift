@@ -61,7 +61,9 @@ struct PodFreezer: Hashable {
       for pod in pods { times[pod.uid] = Instant(nanoseconds: .max) }
     }
     let result = Result { () throws(HostFailure) in
-      try withHostFailure(to: "freeze the pods that use the volume") { () throws(Errno) in try freeze(pods) }
+      try withHostFailure(to: "freeze the pods that use the volume") { () throws(Errno) in
+        try freeze(pods)
+      }
       try body()
     }
     let thawing = pods.map { pod in Result { () throws(HostFailure) in try pod.thaw() } }
@@ -74,7 +76,9 @@ struct PodFreezer: Hashable {
   }
 
   func thaw() throws(HostFailure) {
-    try withHostFailure(to: "thaw the pod with UID \(uid)") { () throws(Errno) in try writeFreezerState(thawedValue) }
+    try withHostFailure(to: "thaw the pod with UID \(uid)") { () throws(Errno) in
+      try writeFreezerState(thawedValue)
+    }
   }
 
   /// Returns the process and the descriptor that writes to its input.

@@ -14,7 +14,8 @@ enum TarProgram {
   }
 
   /// Writes the archive to standard output.
-  static func createArchiveCommand(_ tar: String, volumes: [String], in directory: String) -> ProcessSpecification
+  static func createArchiveCommand(_ tar: String, volumes: [String], in directory: String)
+    -> ProcessSpecification
   {
     makeCommand(
       tar,

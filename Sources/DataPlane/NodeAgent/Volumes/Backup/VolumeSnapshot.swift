@@ -73,7 +73,8 @@ struct VolumeSnapshot: Sendable {
 
   /// Returns the next part of the archive, or nothing at its end.
   func readNextChunk(_ stream: ArchiveStream) throws(HostFailure) -> Bytes {
-    try withHostFailure(to: "read the output of tar") { () throws(Errno) in try stream.output.read(64 << 10)
+    try withHostFailure(to: "read the output of tar") { () throws(Errno) in
+      try stream.output.read(64 << 10)
     }
   }
 
@@ -95,7 +96,9 @@ struct VolumeSnapshot: Sendable {
 
   /// Thaws the pods and removes the copies if an earlier node agent was killed during a backup.
   func cleanUpInterruptedBackup() throws(HostFailure) {
-    for pod in try node.listPodDirectories() where !localVolumeNames(of: pod).isEmpty { try PodFreezer(pod)?.thaw() }
+    for pod in try node.listPodDirectories() where !localVolumeNames(of: pod).isEmpty {
+      try PodFreezer(pod)?.thaw()
+    }
     try removeCopies()
   }
 
@@ -141,11 +144,15 @@ struct VolumeSnapshot: Sendable {
     // Fall back to copying files, because a plain directory has no block device, and some kernels
     // cannot trace block devices.
     let image = VolumeImage(file: work + "/image", mountPoint: target)
-    if let copy = try? VolumeImageCopy(of: volume.image, to: image, tracing: tracing) { return copy }
+    if let copy = try? VolumeImageCopy(of: volume.image, to: image, tracing: tracing) {
+      return copy
+    }
     return DirectoryCopy(of: volume.data, to: target + "/data", work: work)
   }
 
-  private func startArchiveStream(_ names: [String], with tar: String) throws(HostFailure) -> ArchiveStream {
+  private func startArchiveStream(_ names: [String], with tar: String) throws(HostFailure)
+    -> ArchiveStream
+  {
     try withHostFailure(to: "run \(tar)") { () throws(Errno) in
       let pipe = try Pipe()
       let errors = try Files.open(errorsFile, [.write, .create, .truncate])

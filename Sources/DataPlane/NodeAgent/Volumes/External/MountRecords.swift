@@ -42,7 +42,9 @@ struct MountRecords: Sendable {
   }
 
   func remove(_ name: String) throws(HostFailure) {
-    try withHostFailure(to: "remove \(filePath(name))") { () throws(Errno) in try Files.removeTree(filePath(name)) }
+    try withHostFailure(to: "remove \(filePath(name))") { () throws(Errno) in
+      try Files.removeTree(filePath(name))
+    }
   }
 
   private func filePath(_ name: String) -> String { "\(directory)/\(name).json" }

@@ -59,7 +59,8 @@ public struct CSIVolume: Hashable, Sendable {
   }
 
   /// Applies the CSIDriver's spec. Throws `.unavailable` if it does not allow this kind of volume.
-  private mutating func applyDriverSettings(of pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
+  private mutating func applyDriverSettings(of pod: CoreV1.Pod, name: PodIdentity) throws(PodError)
+  {
     let driverObject = pod.json["csiDrivers"]?[id.driver]
     let spec = StorageV1.CSIDriverSpec(value: driverObject)
     let mode = attachment == nil ? "Ephemeral" : "Persistent"

@@ -91,7 +91,8 @@ final class IPVSBackend: ProxyBackend {
   /// Corrects the IPVS sysctls, and returns the number of changed settings.
   private func syncSysctls() throws(ProxyFailure) -> Int {
     try withProxyFailure(to: "change the settings under net.ipv4.vs") {
-      let all = IPVSSetting.requiredSettings(forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
+      let all = IPVSSetting.requiredSettings(
+        forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
       let outdated = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
       for setting in outdated {
         try Files.open(setting.path, .write).write(Bytes("\(setting.value)"))

@@ -45,7 +45,8 @@ public final class ProxyHealthPort {
     -> PlainHTTPServer.Response
   {
     guard request.path == "/healthz" || request.path == "/livez" else {
-      return PlainHTTPServer.Response(.notFound, ["content-type": "text/plain"], "404 page not found\n")
+      return PlainHTTPServer.Response(
+        .notFound, ["content-type": "text/plain"], "404 page not found\n")
     }
     let isHealthy = proxy.isForwarding
     let body: JSONValue = [

@@ -7,9 +7,9 @@ import StoreClient
 
 /// Runs one `ProxyCore` on a real kernel.
 ///
-///     NetworkFeed ----\                 /--> ProxyKernel
-///     HostAddresses ---+--> ProxyCore --+
-///     StoreCaller ----/                 \--> StoreCaller (status report)
+///     NetworkFeed --------\                 /--> ProxyKernelWriter
+///     HostAddressMonitor --+--> ProxyCore --+
+///     StoreCaller --------/                 \--> StoreCaller (status report)
 ///
 /// A change is written to the kernel in the loop iteration in which it arrives. All methods must be
 /// called on the loop's thread.
@@ -46,7 +46,9 @@ public final class ProxyProcess {
     let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomUInt64()), on: loop)
     self.host = host
     host.core.crashContext.reportCrashes()
-    caller = client.map { StoreEffectExecutor(client: $0, logger: logger) { host.enqueue(.store($0)) } }
+    caller = client.map {
+      StoreEffectExecutor(client: $0, logger: logger) { host.enqueue(.store($0)) }
+    }
     ingress = try client.map {
       try IngressServer(
         node: settings.node,
@@ -56,7 +58,9 @@ public final class ProxyProcess {
         host.enqueue(.ingressApplied(revision: $0))
       }
     }
-    balancer = LoadBalancerNodeComponent(node: settings.node, client: client, loop: loop, logger: logger) {
+    balancer = LoadBalancerNodeComponent(
+      node: settings.node, client: client, loop: loop, logger: logger
+    ) {
       host.core.notReadyReason == nil
     }
     // An earlier proxy may have left BIRD running.

@@ -21,7 +21,9 @@ final class ClusterRoutes {
 
   /// Throws if the configured addresses conflict with each other or with this host. Changes nothing
   /// in the kernel.
-  init(_ network: NodeNetworkSettings, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
+  init(_ network: NodeNetworkSettings, mode: ProxyMode, _ settings: ProxySettings)
+    throws(ProxyFailure)
+  {
     self.network = network
     self.mode = mode
     overlay = settings.routesPods ? settings.overlay : nil
@@ -91,7 +93,8 @@ final class ClusterRoutes {
       try kernel.attachedNetworks(network.family)
     }
     .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }
-    let ranges = ClusterIPRanges(pods: network.clusterRange, services: network.serviceRange, nodes: nil)
+    let ranges = ClusterIPRanges(
+      pods: network.clusterRange, services: network.serviceRange, nodes: nil)
     if let violation = ranges.overlapError(hostNetworks: hostNetworks) {
       throw ProxyFailure(
         "\(violation): choose another range (--cluster-cidr for pods, --service-cidr for Services)")

@@ -29,7 +29,9 @@ final class WireGuardSocket {
     var differences = 0
     if device.publicKey == nil {
       try withProxyFailure(to: "set the WireGuard private key") {
-        try socket.sendRequests([family.makeSetRequest(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))])
+        try socket.sendRequests([
+          family.makeSetRequest(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))
+        ])
       }
       device = try readDevice()
       differences += 1

@@ -96,7 +96,8 @@ struct Forwarder {
     var answer = Answer(.serverFailure)
     switch outcome {
     case .answered(let received): if received.isConclusive { answer = received }
-    case .failed(let reason): sendLoopProbe(after: attempt, because: reason, at: now, into: &effects)
+    case .failed(let reason):
+      sendLoopProbe(after: attempt, because: reason, at: now, into: &effects)
     }
     if !answer.isConclusive, let next = Self.nextAttempt(attempt.lookup, &pending.untried) {
       pendingLookups[attempt.lookup] = pending

@@ -4,9 +4,12 @@ import DNS
 /// Converts between an address and a DNS label with dashes: `10-244-0-5` or `2001-db8--1`.
 extension IPAddress {
   init?(label: String) {
-    func replacingDashes(_ separator: Character) -> String { String(label.map { $0 == "-" ? separator : $0 }) }
+    func replacingDashes(_ separator: Character) -> String {
+      String(label.map { $0 == "-" ? separator : $0 })
+    }
     let address =
-      IPv4Address(canonical: replacingDashes(".")).map(Self.v4) ?? IPv6Address(replacingDashes(":")).map(Self.v6)
+      IPv4Address(canonical: replacingDashes(".")).map(Self.v4)
+      ?? IPv6Address(replacingDashes(":")).map(Self.v6)
     guard let address else { return nil }
     self = address
   }

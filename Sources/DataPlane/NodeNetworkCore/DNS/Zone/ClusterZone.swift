@@ -8,7 +8,7 @@ import Objects
 ///     dns-version.<domain>                      TXT
 ///     ns.dns.<domain>                           A, this server
 ///     10-244-0-5.<namespace>.pod.<domain>       A, AAAA
-///     [...]<service>.<namespace>.svc.<domain>   see `ServiceNames`
+///     [...]<service>.<namespace>.svc.<domain>   see `ServiceDNSRecords`
 ///     5.0.244.10.in-addr.arpa                   PTR
 ///     5.0.0.0.[...].0.0.d.f.ip6.arpa            PTR
 ///
@@ -104,7 +104,8 @@ public struct ClusterZone: Sendable {
     // `x-api--local`.
     guard !labels.isEmpty || name.first?.isNumber == true else { return nil }
     let encoded = "x-" + (labels + [name]).joined(separator: "--").replacing(bytes: "_", with: "-")
-    return serviceDNSRecords(of: ServiceName(namespace: namespace, name: encoded))?.records(at: [], for: type)
+    return serviceDNSRecords(of: ServiceName(namespace: namespace, name: encoded))?.records(
+      at: [], for: type)
   }
 
   private func ptrRecords(of address: IPAddress) -> [RecordData]? {

@@ -66,8 +66,12 @@ public struct NetworkIndex: Sendable {
     for address in record?.clusterIPs ?? [] { servicesByAddress[address, default: []].append(name) }
   }
 
-  private mutating func setEndpoints(_ record: EndpointsRecord?, of name: ServiceName, slice: String) {
-    for endpoint in slices[name]?[slice]?.endpoints ?? [] { removeAddress(endpoint.address, from: name) }
+  private mutating func setEndpoints(
+    _ record: EndpointsRecord?, of name: ServiceName, slice: String
+  ) {
+    for endpoint in slices[name]?[slice]?.endpoints ?? [] {
+      removeAddress(endpoint.address, from: name)
+    }
     for endpoint in record?.endpoints ?? [] {
       servicesByAddress[endpoint.address, default: []].append(name)
     }

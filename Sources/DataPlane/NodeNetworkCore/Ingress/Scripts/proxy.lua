@@ -1,4 +1,4 @@
--- The client of PasswordServer.swift, which runs in `keelson proxy`.
+-- The client of PasswordCheckServer.swift, which runs in `keelson proxy`.
 
 local proxy = {}
 

@@ -31,7 +31,9 @@ public struct NetworkFollower: Core, Sendable {
     feed = PrefixWatcher(NetworkKey.prefix, entropy: entropy)
   }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     for event in events {
       switch event {
       case .start: feed.start { effects.append(.store($0)) }

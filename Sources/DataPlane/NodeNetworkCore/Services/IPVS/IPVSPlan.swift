@@ -81,7 +81,9 @@ public struct IPVSPlan: Sendable {
       if let row = change.new {
         let serving = backends(of: change.old)
         let draining = (drains[key] ?? [:]).keys.sorted().map { IPVSDestination($0, weight: 0) }
-        planUpdate(from: change.old.map { makeIPVSService(key, $0) }, to: makeIPVSService(key, row), &commands)
+        planUpdate(
+          from: change.old.map { makeIPVSService(key, $0) }, to: makeIPVSService(key, row),
+          &commands)
         planUpdate(key, from: serving + draining, to: backends(of: row), now: now, &commands)
       } else if change.old != nil {
         drains[key] = nil

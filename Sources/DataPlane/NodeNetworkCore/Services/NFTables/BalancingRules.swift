@@ -20,7 +20,8 @@ enum BalancingRules {
     "endpoints", key: FrontendKey.current + [.randomNumber(below: 1)],
     value: [.destinationAddress, .destinationPort], capacity: 750_000)
 
-  /// Runs before `ClaimRules`, because a connection's destination can be translated only once.
+  /// Runs before `ServiceRangeProtectionRules`, because a connection's destination can be
+  /// translated only once.
   private static let priority = ServiceRangeProtectionRules.priority - 10
 
   static func layout(endpointCounts: Set<UInt32>, hasAffinity: Bool) -> NFTLayout {

@@ -3,7 +3,7 @@ public import Netlink
 
 /// Looks up a frontend's endpoints in the kernel's set elements.
 extension NFTablesPlan {
-  /// The names of the sets whose elements must be passed to `missing`.
+  /// The names of the sets whose elements must be passed to `missingEndpoints`.
   public static let lookupSets = (
     served: BalancingRules.served.name, endpoints: BalancingRules.endpoints.name
   )

@@ -77,8 +77,12 @@ public struct NFTablesPlan: Sendable {
     var old: [String: [NFTElement]] = [:]
     var new: [String: [NFTElement]] = [:]
     for change in changes {
-      if let service = change.old { adjustCounts(-1, of: change.frontend, service, collecting: &old) }
-      if let service = change.new { adjustCounts(1, of: change.frontend, service, collecting: &new) }
+      if let service = change.old {
+        adjustCounts(-1, of: change.frontend, service, collecting: &old)
+      }
+      if let service = change.new {
+        adjustCounts(1, of: change.frontend, service, collecting: &new)
+      }
     }
     let keepsLayout =
       endpointCounts.values == before.endpointCounts.values

@@ -39,7 +39,8 @@ public struct ProxyCore: Core, Sendable {
     let hasStore: Bool
 
     public init(
-      node: String, networks: [NodeNetworkSettings], mode: ProxyMode, syncPeriod: Duration, hasStore: Bool
+      node: String, networks: [NodeNetworkSettings], mode: ProxyMode, syncPeriod: Duration,
+      hasStore: Bool
     ) {
       self.node = node
       self.networks = networks
@@ -107,7 +108,9 @@ public struct ProxyCore: Core, Sendable {
     }
   }
 
-  public mutating func step(_ events: [Event], at moment: ClockReading, into effects: inout [Effect]) {
+  public mutating func step(
+    _ events: [Event], at moment: ClockReading, into effects: inout [Effect]
+  ) {
     let now = moment.instant
     for event in events { handle(event, at: moment, &effects) }
     reporter.report.acknowledge(min(drained.kernel, drained.ingress))
@@ -250,7 +253,8 @@ public struct ProxyCore: Core, Sendable {
     }
   }
 
-  private mutating func beginFullUpdate(_ work: KernelUpdate.ServiceUpdate, findsDrift: Bool) -> KernelUpdate
+  private mutating func beginFullUpdate(_ work: KernelUpdate.ServiceUpdate, findsDrift: Bool)
+    -> KernelUpdate
   {
     let changes = exchange(&pending, with: PendingKernelChanges())
     inFlight = (changes, findsDrift)

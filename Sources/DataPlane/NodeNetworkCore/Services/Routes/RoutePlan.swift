@@ -58,7 +58,9 @@ public struct RoutePlan: Sendable {
   private static let lastResortMetric: UInt32 = 1 << 29
 
   /// `nodes` is nil if another component routes between the nodes' pods.
-  public init(_ network: NodeNetworkSettings, mode: ProxyMode, nodes: [String: NodeRecord]?, host: HostState) {
+  public init(
+    _ network: NodeNetworkSettings, mode: ProxyMode, nodes: [String: NodeRecord]?, host: HostState
+  ) {
     self.network = network
     self.host = host
     existing = Set(host.entries)

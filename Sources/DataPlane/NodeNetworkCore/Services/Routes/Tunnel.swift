@@ -65,14 +65,18 @@ public struct Tunnel: Equatable, Sendable {
   }
 
   public var addition: NetlinkMessage {
-    let fields: [NetlinkAttribute] = [.init(LinkAttribute.name, text: name), .init(LinkAttribute.mtu, number: mtu)]
+    let fields: [NetlinkAttribute] = [
+      .init(LinkAttribute.name, text: name), .init(LinkAttribute.mtu, number: mtu),
+    ]
     switch overlay {
     case .hostRoutes: preconditionFailure("host routes have no device")
     case .vxlan:
-      return NetworkLink.addVXLANRequest(named: name, hardwareAddress: hardwareAddress, mtu: mtu, vxlan)
+      return NetworkLink.addVXLANRequest(
+        named: name, hardwareAddress: hardwareAddress, mtu: mtu, vxlan)
     case .ipip:
       let settings: [NetlinkAttribute] = [
-        .init(LinkAttribute.ipipLocal, address: .v4(local)), .init(LinkAttribute.ipipTimeToLive, number: UInt8(64)),
+        .init(LinkAttribute.ipipLocal, address: .v4(local)),
+        .init(LinkAttribute.ipipTimeToLive, number: UInt8(64)),
       ]
       return Self.newLinkRequest("ipip", fields, settings: settings)
     case .wireguard: return Self.newLinkRequest("wireguard", fields, settings: [])

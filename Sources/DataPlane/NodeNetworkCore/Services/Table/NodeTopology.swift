@@ -131,7 +131,8 @@ struct NodeTopology {
   }
 
   /// The result is sorted by address, so that rows do not depend on dictionary order.
-  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord]) -> [CandidateEndpoint]
+  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord])
+    -> [CandidateEndpoint]
   {
     var candidates: [CandidateEndpoint] = []
     candidates.reserveCapacity(slices.values.reduce(0) { $0 + $1.endpoints.count })

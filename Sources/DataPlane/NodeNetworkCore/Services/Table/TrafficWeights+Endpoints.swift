@@ -45,7 +45,8 @@ extension TrafficWeights {
     }
     let others = groups.filter { group, _ in group.flatMap { byGroup[$0] } == nil }.flatMap(\.value)
     let count = listed.reduce(others.count) { $0 + $1.endpoints.count }
-    let rest = TrafficShare(endpoints: others.sorted(), fraction: Double(others.count) / Double(count))
+    let rest = TrafficShare(
+      endpoints: others.sorted(), fraction: Double(others.count) / Double(count))
     let sum = listed.reduce(0) { $0 + $1.weight }
     let shares = listed.map {
       TrafficShare(endpoints: $0.endpoints, fraction: (1 - rest.fraction) * $0.weight / sum)

@@ -39,7 +39,8 @@ struct RuleTypeInfo {
     case .array:
       guard let item = schema["items"]?.object.flatMap({ Self($0, name: name + ".@idx") })
       else { return nil }
-      let count = schema.countKeyword("maxItems") ?? (Self.requestBytesMax - 2) / (item.bytesMin + 1)
+      let count =
+        schema.countKeyword("maxItems") ?? (Self.requestBytesMax - 2) / (item.bytesMin + 1)
       self.init(.list(item.type), SizeBound(count: count, item: item.bound), bytesMin: 2)
     case .object:
       guard let entries = schema["additionalProperties"]?.object else {
@@ -47,7 +48,8 @@ struct RuleTypeInfo {
         return
       }
       guard let entry = Self(entries, name: name + ".@elem") else { return nil }
-      let count = schema.countKeyword("maxProperties") ?? (Self.requestBytesMax - 2) / (entry.bytesMin + 6)
+      let count =
+        schema.countKeyword("maxProperties") ?? (Self.requestBytesMax - 2) / (entry.bytesMin + 6)
       // A schema cannot bound keys. Kubernetes counts them as empty, and definitions rely on that.
       let bound = SizeBound(count: count, item: entry.bound, key: SizeBound(count: 0))
       self.init(.map(.string, entry.type), bound, bytesMin: 2)
@@ -56,7 +58,8 @@ struct RuleTypeInfo {
 
   private static func forStringSchema(_ schema: JSONObject) -> RuleTypeInfo {
     switch schema.stringMember("format") {
-    case "byte": Self(.bytes, count: schema.countKeyword("maxLength") ?? requestBytesMax - 2, bytesMin: 2)
+    case "byte":
+      Self(.bytes, count: schema.countKeyword("maxLength") ?? requestBytesMax - 2, bytesMin: 2)
     case "duration": Self(.duration, bytesMin: 3)
     case "date": Self(.timestamp, bytesMin: 12)
     case "date-time": Self(.timestamp, bytesMin: 21)
@@ -67,10 +70,13 @@ struct RuleTypeInfo {
   private static func textBytesMax(_ schema: JSONObject) -> UInt64 {
     // A character takes up to four bytes.
     if let length = schema.countKeyword("maxLength") { return min(length, .max / 4) * 4 }
-    return schema.stringArrayMember("enum").map { UInt64($0.utf8.count) }.max() ?? requestBytesMax - 2
+    return schema.stringArrayMember("enum").map { UInt64($0.utf8.count) }.max() ?? requestBytesMax
+      - 2
   }
 
-  private static func forObjectSchema(_ schema: JSONObject, isRoot: Bool, name: String) -> RuleTypeInfo {
+  private static func forObjectSchema(_ schema: JSONObject, isRoot: Bool, name: String)
+    -> RuleTypeInfo
+  {
     var properties = schema["properties"]?.object ?? JSONObject()
     if isRoot || schema["x-kubernetes-embedded-resource"] == true {
       properties = withResourceFields(properties)
@@ -108,7 +114,9 @@ struct RuleTypeInfo {
 
 extension JSONObject {
   /// Returns a keyword such as `maxItems`. A negative one counts as 0.
-  func countKeyword(_ keyword: String) -> UInt64? { self[keyword]?.int64.map(UInt64.init(clamping:)) }
+  func countKeyword(_ keyword: String) -> UInt64? {
+    self[keyword]?.int64.map(UInt64.init(clamping:))
+  }
 }
 
 /// Escapes property names as CEL identifiers: `a-b` becomes `a__dash__b`.

@@ -10,11 +10,14 @@ extension SchemaNode {
       return type == .number
         ? .double(number.double ?? .nan) : Value(json: value.withNormalizedInteger)
     case .string(let text):
-      return (isIntOrString ? nil : constraints?.format?.checked.typedValue(of: text)) ?? Value(text)
+      return (isIntOrString ? nil : constraints?.format?.checked.typedValue(of: text))
+        ?? Value(text)
     case .array(let elements):
       guard let items else { return Value(json: value) }
       var kind = listKind
-      if case .map(let keys) = kind { kind = .map(keys: keys.flatMap(PropertyNameEscaping.identifiers)) }
+      if case .map(let keys) = kind {
+        kind = .map(keys: keys.flatMap(PropertyNameEscaping.identifiers))
+      }
       return .list(ValueList(elements.map(items.ruleValue), kind: kind))
     case .object(let object):
       if let entries {

@@ -16,7 +16,9 @@ public enum SchemaPath {
     var (path, schema, rest) = (FieldPath(), schema, text[...])
     while let character = rest.popFirst() {
       guard character != "[" || allowsBrackets else { return .failure(.brackets) }
-      guard let name = character == "." ? parseUnquotedName(&rest) : character == "[" ? parseQuotedName(&rest) : nil
+      guard
+        let name = character == "."
+          ? parseUnquotedName(&rest) : character == "[" ? parseQuotedName(&rest) : nil
       else {
         return .failure(.syntax)
       }

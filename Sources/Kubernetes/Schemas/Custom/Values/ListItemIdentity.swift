@@ -15,7 +15,9 @@ enum ListItemIdentity {
         let identity = identity(of: item, in: node)
         counts[identity, default: 0] += 1
         guard counts[identity] == 2 else { continue }
-        findings.withPath(.index(index)) { $0.report(.duplicate, value: GoStringFormatting.goSyntax(identity)) }
+        findings.withPath(.index(index)) {
+          $0.report(.duplicate, value: GoStringFormatting.goSyntax(identity))
+        }
       }
     }
     return findings.errors

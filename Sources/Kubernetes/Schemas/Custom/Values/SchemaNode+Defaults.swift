@@ -28,7 +28,9 @@ extension SchemaNode {
       }
       for field in object.members {
         let node = properties[field.name] ?? entries
-        if let filled = node?.withDefaults(field.value, budget: &budget) { setMember(field.name, filled) }
+        if let filled = node?.withDefaults(field.value, budget: &budget) {
+          setMember(field.name, filled)
+        }
       }
       for (name, value) in defaults where object[name] == nil {
         budget -= name.utf8.count + 4

@@ -13,7 +13,8 @@ extension Demonstration {
     let pods = try await session.client.list("/api/v1/pods")
     let nodes = NodeResourceSummary.summaries(of: session.nodes.objects, pods: pods)
     for node in nodes {
-      session.printObservation("\(node.name) has \(node[.cpu].free)m of its \(node[.cpu].total)m CPU free")
+      session.printObservation(
+        "\(node.name) has \(node[.cpu].free)m of its \(node[.cpu].total)m CPU free")
     }
     // Size the pods so that all eight together leave a third of the free CPU unused on any node.
     let size = max(1, (nodes.map { $0[.cpu].free }.min() ?? 0) / 12)

@@ -10,7 +10,8 @@ extension Demonstration {
     let serving = "mkdir /www; hostname >/www/index.html; httpd -h /www; "
     let web = DemoWorkload(name: "web", script: serving + DemoWorkload.idleScript)
     session.printStep(
-      "Two web servers respond with their pod names.", session.kubectlArguments(toDeploy: web, replicas: 2))
+      "Two web servers respond with their pod names.",
+      session.kubectlArguments(toDeploy: web, replicas: 2))
     try await session.deploy(web, replicas: 2)
     let servers = try await session.awaitReady(2, of: web.name).map(\.name)
 

@@ -25,7 +25,8 @@ extension Demonstration {
       DemoPod($0).isTerminal
     }
     let state = DemoPod(pod).statusLine
-    try session.checkObservation(state, expecting: "the reason OOMKilled", state.contains("OOMKilled"))
+    try session.checkObservation(
+      state, expecting: "the reason OOMKilled", state.contains("OOMKilled"))
     session.printStep(
       "One pod cannot be larger than its node. To use more pods, see `keelson demo scaling`.")
   }

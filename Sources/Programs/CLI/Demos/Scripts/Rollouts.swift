@@ -7,7 +7,8 @@ extension Demonstration {
     summary: "A rolling update causes no downtime, and a failed update is rolled back."
   ) { session in
     session.printStep(
-      "Three pods run version 1.", session.kubectlArguments(toDeploy: .web(version: "1"), replicas: 3),
+      "Three pods run version 1.",
+      session.kubectlArguments(toDeploy: .web(version: "1"), replicas: 3),
       "set env deployment web VERSION=1")
     try await session.deploy(.web(version: "1"), replicas: 3)
     try await session.awaitReady(3, of: "web")
@@ -39,7 +40,9 @@ extension DemoWorkload {
 
 extension DemoSession {
   /// Changes the version, prints each change in ready pods, and fails if too few are ever ready.
-  fileprivate func rollOut(to version: String, for goal: String, until condition: ([DemoPod]) -> Bool)
+  fileprivate func rollOut(
+    to version: String, for goal: String, until condition: ([DemoPod]) -> Bool
+  )
     async throws
   {
     var states: [[String]] = []
@@ -47,7 +50,8 @@ extension DemoSession {
       try await patch(
         .deployment, "web", ["spec": ["template": podTemplate(of: .web(version: version))]])
     } until: { pods in
-      let ready = pods.filter(\.isReady).map { "v" + ($0.environmentVariable("VERSION") ?? "") }.sorted()
+      let ready = pods.filter(\.isReady).map { "v" + ($0.environmentVariable("VERSION") ?? "") }
+        .sorted()
       if ready != states.last { printObservation("ready: " + ready.joined(separator: " ")) }
       states.append(ready)
       return condition(pods)

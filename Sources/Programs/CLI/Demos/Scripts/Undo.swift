@@ -13,7 +13,8 @@ extension Demonstration {
     let (note, namespace) = (try await session.writeNoteToVolume(), session.namespace)
     let web = DemoWorkload(name: "web")
     session.printStep(
-      "A Deployment runs in the same namespace.", session.kubectlArguments(toDeploy: web, replicas: 2))
+      "A Deployment runs in the same namespace.",
+      session.kubectlArguments(toDeploy: web, replicas: 2))
     try await session.deploy(web, replicas: 2)
     _ = try await session.awaitReady(2, of: web.name)
 
@@ -30,13 +31,16 @@ extension Demonstration {
     for change in try await query.send(.changes).at("items").elements.reversed()
     where change["isController"] == false {
       session.printObservation(
-        "\(change.memberText("user")) \(change.memberText("action")) it at revision \(change.memberText("revision"))")
+        "\(change.memberText("user")) \(change.memberText("action")) it at revision \(change.memberText("revision"))"
+      )
     }
 
     session.printStep(
       "One command brings it back.", "undo namespace/\(namespace) --yes", program: "keelson")
     let client = UndoClient(query: query) { session.printObservation($0) }
-    if let failure = try await client.perform(client.prepareFirstPlan()).first { throw DemoFailure(failure) }
+    if let failure = try await client.perform(client.prepareFirstPlan()).first {
+      throw DemoFailure(failure)
+    }
     _ = try await session.awaitReady(2, of: web.name)
     try await session.verifyNoteInVolume(note)
   }

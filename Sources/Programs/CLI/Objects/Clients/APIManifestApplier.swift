@@ -24,7 +24,9 @@ struct APIManifestApplier {
     "resourcequotas", "limitranges",
   ]
 
-  func applyManifests(_ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void)
+  func applyManifests(
+    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
+  )
     async throws
   {
     try ManifestFiles.throwIfAny(await dryRunProblems(of: manifests))
@@ -92,7 +94,9 @@ struct APIManifestApplier {
     }
   }
 
-  private typealias Result = (outcome: ManifestApplyPlanner.Outcome, isChanged: Bool, warnings: [String])
+  private typealias Result = (
+    outcome: ManifestApplyPlanner.Outcome, isChanged: Bool, warnings: [String]
+  )
 
   private func write(_ manifest: Manifest, isDryRun: Bool) async throws -> Result {
     for _ in 1..<Self.attemptsMax {

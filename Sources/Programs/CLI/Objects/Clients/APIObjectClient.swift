@@ -29,7 +29,8 @@ struct APIObjectClient: ObjectClient {
     do {
       return ClusterView(try await objects(kind, in: nil))
     } catch let rejection as Rejection where rejection.code == 403 {
-      let items = try await sendKeelsonOnlyRequest("GET", "/page/api/definitions").at("items").elements
+      let items = try await sendKeelsonOnlyRequest("GET", "/page/api/definitions").at("items")
+        .elements
       return ClusterView(items.map { Self.makeStoredObject($0, kind) })
     }
   }
@@ -148,7 +149,9 @@ struct APIObjectClient: ObjectClient {
 
   /// Returns the path of a collection. A nil or empty namespace means the whole cluster.
   static func path(_ kind: Kind, in namespace: String?) throws -> String {
-    let scope = try namespace.flatMap { $0.isEmpty ? nil : "/namespaces/\(try validatedPathSegment($0))" }
+    let scope = try namespace.flatMap {
+      $0.isEmpty ? nil : "/namespaces/\(try validatedPathSegment($0))"
+    }
     return "\(ObjectAddress.pathPrefix(of: kind.apiVersion))\(scope ?? "")/\(kind.plural)"
   }
 

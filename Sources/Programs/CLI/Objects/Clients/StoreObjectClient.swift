@@ -64,7 +64,8 @@ struct StoreObjectClient: ObjectClient {
   }
 
   func diagnose(_ object: StoredObject) async throws -> Diagnosis {
-    let explanation = try await access.explanation(of: object, scheduling: values.loadSchedulerConfiguration())
+    let explanation = try await access.explanation(
+      of: object, scheduling: values.loadSchedulerConfiguration())
     return Diagnosis(
       sentence: explanation.sentence, details: explanation.details,
       hasCause: explanation.chain.count > 1 || explanation.suggestion != nil)
@@ -116,7 +117,8 @@ struct StoreObjectClient: ObjectClient {
     do {
       return try access.registry.transaction(for: step, in: view, context: &context)
     } catch .needsAPIServer {
-      return try await access.admittedTransaction(DelegatedStep(step, of: access.registry, manager: nil))
+      return try await access.admittedTransaction(
+        DelegatedStep(step, of: access.registry, manager: nil))
     }
   }
 }

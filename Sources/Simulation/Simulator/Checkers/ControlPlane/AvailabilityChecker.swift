@@ -71,7 +71,9 @@ struct AvailabilityChecker: HistoryChecker {
     }
     let set = old.meta.controller?.uid ?? ""
     let isExpendable = expendablePods[set]?.contains(old.meta.uid) ?? false
-    guard change.isDeletion, !moment.isWrittenByUser, !isExpendable, !Self.isLostToExternalCause(old, view) else {
+    guard change.isDeletion, !moment.isWrittenByUser, !isExpendable,
+      !Self.isLostToExternalCause(old, view)
+    else {
       states[uid]?.losses += 1
       return nil
     }

@@ -30,7 +30,7 @@ struct DeploymentBounds {
     let spec = AppsV1.Deployment(deployment).spec
     let replicas = spec.replicas ?? 1
     // With a rollout strategy annotation, availability depends on which versions receive traffic.
-    // `WeightChecker` checks that instead.
+    // `TrafficWeightChecker` checks that instead.
     if deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil {
       return PodCountLimits(podsMax: .max, availableMin: 0)
     }

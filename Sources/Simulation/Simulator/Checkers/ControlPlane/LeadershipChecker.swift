@@ -33,7 +33,8 @@ struct LeadershipChecker: HistoryChecker {
       guard case .process = author.writer else { return true }
       // Two reconcilers may have requested the same deletion, each as the leader of its own
       // component.
-      let authorComponent = Self.writingComponent(moment) ?? Self.declaredComponent([author]) ?? component
+      let authorComponent =
+        Self.writingComponent(moment) ?? Self.declaredComponent([author]) ?? component
       let leader = (candidates[authorComponent] ?? []).min { $0.created < $1.created }
       return leader.map { author.leases.contains($0.lease) } ?? false
     }

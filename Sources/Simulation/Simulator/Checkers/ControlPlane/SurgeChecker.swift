@@ -29,7 +29,8 @@ struct SurgeChecker: HistoryChecker {
     return problem
   }
 
-  private static func committedPodCount(by deployment: StoredObject, in view: ClusterView) -> Int64 {
+  private static func committedPodCount(by deployment: StoredObject, in view: ClusterView) -> Int64
+  {
     view.dependents(of: deployment.meta.uid).reduce(0) { sum, set in
       guard set.objectKey?.kind == .replicaSet,
         set.meta.controller?.uid == deployment.meta.uid

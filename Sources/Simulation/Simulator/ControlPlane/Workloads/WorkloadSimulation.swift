@@ -4,7 +4,7 @@ import ReconcilerKit
 import Reconcilers
 
 /// The `workloads` simulation: each seed runs the scenario of one controller, with the cluster and
-/// faults of `ControlSimulation`.
+/// faults of `ControlPlaneSimulation`.
 public enum WorkloadSimulation {
   private static var scenarios: [any WorkloadScenario.Type] {
     [
@@ -75,7 +75,8 @@ private struct CompleteWorkloadScenario: ClusterScenario {
     let basic = Set(ReconcilerTable.controllerManagerReconcilers(of: Self.basicKinds).map(\.name))
       .subtracting(own.map(\.name))
     reconcilers =
-      own + ReconcilerTable.controllerManagerReconcilers(of: kinds).filter { basic.contains($0.name) }
+      own
+      + ReconcilerTable.controllerManagerReconcilers(of: kinds).filter { basic.contains($0.name) }
   }
 
   var actions: [UserAction] { [.create(ObjectKey(.namespace, name: "default"))] + scenario.actions }

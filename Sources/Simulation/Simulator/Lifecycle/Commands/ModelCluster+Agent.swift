@@ -46,7 +46,9 @@ extension ModelCluster {
     plan.hasNewerLocalCAs = hasNewerCABundle(host, than: store)
     return plan.steps.mapToEffects { try $0.perform($1, on: host, store, as: snapshot) }
       + [
-        .leafEffect("wait for a change") { $0.hosts[host].processes?.agent.revision = snapshot.revision }
+        .leafEffect("wait for a change") {
+          $0.hosts[host].processes?.agent.revision = snapshot.revision
+        }
       ]
   }
 

@@ -13,7 +13,8 @@ extension ModelCluster {
   func hasCurrentCertificate(_ host: Int) -> Bool {
     guard let certificate = hosts[host].files.certificate else { return false }
     return certificate.signer == hosts[host].files.caBundle?.signer
-      && !certificate.lifetime.isRenewalDue(at: time(on: host), validity: certificateSettings.leafValidity)
+      && !certificate.lifetime.isRenewalDue(
+        at: time(on: host), validity: certificateSettings.leafValidity)
   }
 
   /// A control plane host signs its own certificates, and other hosts request theirs.
@@ -52,7 +53,9 @@ extension ModelCluster {
     throw UnavailableError(operation: "renew the certificates")
   }
 
-  private mutating func renewCredentials(_ host: Int, on server: Int) throws -> ModelHost.Credentials {
+  private mutating func renewCredentials(_ host: Int, on server: Int) throws
+    -> ModelHost.Credentials
+  {
     let uid = hosts[host].files.certificate?.uid ?? ""
     let peer = HostCertificateIdentity(name: hosts[host].name, uids: [uid])
     guard let store = try? storeIndex(for: server) else {
@@ -88,17 +91,23 @@ extension ModelCluster {
       certificate: issueCertificate(for: record, by: caBundle.signer, on: server))
   }
 
-  private func issueCertificate(for record: HostRecord, by signer: ModelCA, on host: Int) -> ModelCertificate {
+  private func issueCertificate(for record: HostRecord, by signer: ModelCA, on host: Int)
+    -> ModelCertificate
+  {
     ModelCertificate(
       signer: signer, uid: record.uid,
       lifetime: CertificateLifetime(from: time(on: host), for: certificateSettings.leafValidity))
   }
 
-  static func saveCredentialsEffects(_ credentials: ModelHost.Credentials, on host: Int) -> [ModelEffect] {
+  static func saveCredentialsEffects(_ credentials: ModelHost.Credentials, on host: Int)
+    -> [ModelEffect]
+  {
     [
       .leafEffect("save the CAs") { $0.hosts[host].save(credentials.caBundle) },
       .leafEffect("save the servers") { $0.hosts[host].files.servers = credentials.servers },
-      .leafEffect("save the certificate") { $0.hosts[host].files.certificate = credentials.certificate },
+      .leafEffect("save the certificate") {
+        $0.hosts[host].files.certificate = credentials.certificate
+      },
     ]
   }
 
@@ -137,7 +146,8 @@ extension ModelCluster {
       cluster.stores[store].caBundle = next
       return Self.applyCABundleEffects(next, on: host)
     }
-    return (hosts[host].files.caBundle == current ? [] : Self.applyCABundleEffects(current, on: host))
+    return
+      (hosts[host].files.caBundle == current ? [] : Self.applyCABundleEffects(current, on: host))
       + [ModelEffect("renew") { try $0.renewCertificates(on: host) }, commit]
   }
 
@@ -152,11 +162,14 @@ extension ModelCluster {
       next.generation = RestorePlan.caGeneration(after: next.generation, at: plan.now)
     }
     hasPassedRotationDeadline = false
-    return Self.applyCABundleEffects(next, on: host) + [.leafEffect("restart the agent") { $0.restartAgent(on: host) }]
+    return Self.applyCABundleEffects(next, on: host) + [
+      .leafEffect("restart the agent") { $0.restartAgent(on: host) }
+    ]
       + others.map { [next] other in .leafEffect("copy the CAs") { $0.hosts[other].save(next) } }
   }
 
-  private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect] {
+  private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect]
+  {
     [
       .leafEffect("save the CAs") { $0.hosts[host].save(caBundle) },
       ModelEffect("renew") { try $0.renewCertificates(on: host) },

@@ -38,7 +38,9 @@ extension ModelCluster {
     }
   }
 
-  private func removalEffects(of record: HostRecord, on host: Int, includesOwn: Bool) -> [ModelEffect] {
+  private func removalEffects(of record: HostRecord, on host: Int, includesOwn: Bool)
+    -> [ModelEffect]
+  {
     HostRemovalPlan.storeSteps(bug: bug).mapToEffects { cluster, step in
       let store = try cluster.storeIndex(for: host, includesOwn: includesOwn)
       switch step {

@@ -137,6 +137,8 @@ extension ModelCluster {
         return []
       }
     }
-    return try requestCertificates(for: host, from: address) + [decision, Self.startHostEffect(host)]
+    return try requestCertificates(for: host, from: address) + [
+      decision, Self.startHostEffect(host),
+    ]
   }
 }

@@ -37,7 +37,9 @@ extension ModelCluster {
   }
 
   /// Modifies the host's `RestoreConflict`. `change` also receives the host's current time.
-  mutating func updateRestoreConflict(on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void) {
+  mutating func updateRestoreConflict(
+    on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void
+  ) {
     var conflict = hosts[host].files.conflict
     change(&conflict, time(on: host))
     if conflict != hosts[host].files.conflict { hosts[host].files.conflict = conflict }
@@ -62,7 +64,8 @@ extension ModelCluster {
   }
 
   private func servingStoreWithNode(on host: Int) -> Int? {
-    let own = hosts[host].roles.contains(.store) ? servingStore(on: host) : try? storeIndex(for: host)
+    let own =
+      hosts[host].roles.contains(.store) ? servingStore(on: host) : try? storeIndex(for: host)
     guard let own else { return nil }
     let hasNode = hosts.indices.contains {
       hosts[$0].runsAgent && hosts[$0].roles.contains(.node) && (try? storeIndex(for: $0)) == own

@@ -53,7 +53,8 @@ extension ModelCluster {
       hosts[host].files.certificate = nil
       hosts[host].files.history = HostHistory()
     case .saveResponse:
-      return hosts[host].admission.map { Self.saveCredentialsEffects($0.credentials, on: host) } ?? []
+      return hosts[host].admission.map { Self.saveCredentialsEffects($0.credentials, on: host) }
+        ?? []
     case .savePlan:
       let plan = hosts[host].admission?.host
       hosts[host].files.plan = plan
@@ -62,7 +63,9 @@ extension ModelCluster {
     return []
   }
 
-  private mutating func admitJoinRequest(_ request: JoinRequest, from host: Int, on server: Int) throws {
+  private mutating func admitJoinRequest(_ request: JoinRequest, from host: Int, on server: Int)
+    throws
+  {
     let skew = hosts[host].clockOffsetMilliseconds - hosts[server].clockOffsetMilliseconds
     guard hosts[server].runsAgent, canReach(host, server), abs(skew) < 300_000 else {
       throw UnavailableError(operation: "connect to the control plane host")

@@ -5,7 +5,9 @@ import ClusterCore
 extension ModelCluster {
   /// Starts a host. `waits` is false for a start at boot. A host that has a restore journal starts
   /// only if `isRestoring` is set.
-  static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false) -> ModelEffect {
+  static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false)
+    -> ModelEffect
+  {
     ModelEffect("up") { cluster in
       let (own, files) = (try cluster.localHostRecord(of: host), cluster.hosts[host].files)
       guard isRestoring || files.journal == nil else {
@@ -35,7 +37,8 @@ extension ModelCluster {
       if hosts[host].files.tableVersion != version { hosts[host].files.tableVersion = version }
     case .checkRegistration: return try checkRegistration(of: own, on: host)
     case .addMember:
-      return stores[try storeIndex(for: host, includesOwn: false)].memberPlan(for: own).additionSteps
+      return stores[try storeIndex(for: host, includesOwn: false)].memberPlan(for: own)
+        .additionSteps
         .mapToEffects { try $0.perform($1, on: host) }
     case .startSupervisor: startProcesses(on: host)
     case .awaitProcesses:
@@ -78,7 +81,8 @@ extension ModelCluster {
 
   private mutating func perform(_ step: MemberPlan.Step, on host: Int) throws -> [ModelEffect] {
     switch step {
-    case .remove(let id): try removeMember(id, through: try endpointHost(for: host, includesOwn: false))
+    case .remove(let id):
+      try removeMember(id, through: try endpointHost(for: host, includesOwn: false))
     case .add(let url):
       let entry = MemberPlan.MemberEntry(id: UInt64(nextID()), name: "", peerURLs: [url])
       let store = try storeIndex(for: host, includesOwn: false)
@@ -124,7 +128,9 @@ extension ModelCluster {
       }
     case .announce:
       let list = stores[store].records.list
-      put(try RegistrationPlan.announcedRecord(of: try localHostRecord(of: host), in: list), in: store)
+      put(
+        try RegistrationPlan.announcedRecord(of: try localHostRecord(of: host), in: list), in: store
+      )
     case .update, .requestUpdate: checkInvariant(false, "the record of \(hosts[host].name) changed")
     case .reject(let rejection): throw rejection
     }

@@ -46,7 +46,8 @@ extension ModelCluster {
     case .renewCertificates: return (try? renewCertificates(on: host)) ?? []
     case .writeTable: hosts[host].files.tableVersion = version
     case .replace(let name): replaceComponent(name, on: host)
-    case .updateRoles: if hosts[host].roles.contains(.controlPlane) { _ = try storeIndex(for: host) }
+    case .updateRoles:
+      if hosts[host].roles.contains(.controlPlane) { _ = try storeIndex(for: host) }
     case .checkVersions, .replaceSupervisor, .moveAPIServers, .labelNode: break
     }
     return []

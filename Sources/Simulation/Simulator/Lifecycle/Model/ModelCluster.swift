@@ -52,7 +52,9 @@ struct ModelCluster {
   }
 
   func localHostRecord(of host: Int) throws -> HostRecord {
-    guard let plan = hosts[host].files.plan else { throw UnavailableError(operation: "read the plan") }
+    guard let plan = hosts[host].files.plan else {
+      throw UnavailableError(operation: "read the plan")
+    }
     return plan
   }
 
@@ -86,18 +88,21 @@ struct ModelCluster {
   /// Returns true if the hosts can reach each other, mutual TLS succeeds, and the client is not on
   /// the server's deny list.
   func canConnectWithTLS(_ client: Int, _ server: Int) -> Bool {
-    canReach(client, server) && acceptsCertificate(client, server) && acceptsCertificate(server, client)
+    canReach(client, server) && acceptsCertificate(client, server)
+      && acceptsCertificate(server, client)
       && !hosts[server].files.history.removed.contains(hosts[client].files.certificate?.uid ?? "")
   }
 
   /// Returns the control plane hosts that accept a request of `client`. Their bootstrap port
   /// ignores the dates of client certificates and the deny list.
   func bootstrapServers(of client: Int, at addresses: [IPv4Address]? = nil) -> [Int] {
-    (addresses ?? hosts[client].otherHosts(with: .controlPlane).map(\.address)).compactMap(host(at:))
-      .filter {
-        hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && canReach(client, $0)
-          && acceptsCertificate(client, $0) && acceptsCertificate($0, client, checksDates: false)
-      }
+    (addresses ?? hosts[client].otherHosts(with: .controlPlane).map(\.address)).compactMap(
+      host(at:)
+    )
+    .filter {
+      hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && canReach(client, $0)
+        && acceptsCertificate(client, $0) && acceptsCertificate($0, client, checksDates: false)
+    }
   }
 
   // MARK: - The store

@@ -12,7 +12,8 @@ struct ModelEffect {
   }
 
   /// Creates an effect that has no further effects.
-  static func leafEffect(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self {
+  static func leafEffect(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self
+  {
     Self(step) { cluster in
       try body(&cluster)
       return []

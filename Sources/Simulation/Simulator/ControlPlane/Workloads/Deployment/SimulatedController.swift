@@ -19,7 +19,8 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   init(_ controller: Base, name: String) {
     (self.controller, self.name) = (controller, name)
     let builtIn = controller.collections.map(\.storeKind).filter { !$0.isCustom }
-    collections = (builtIn + [.customResourceDefinition]).map(KeyCollection.objects) + [.customObjects]
+    collections =
+      (builtIn + [.customResourceDefinition]).map(KeyCollection.objects) + [.customObjects]
   }
 
   func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
@@ -27,7 +28,8 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
     return controller.keysToReconcile(old: old, new: new, in: ControllerCache(view))
   }
 
-  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan {
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> ReconcilePlan
+  {
     // A real controller starts only after it has listed all its collections.
     for collection in controller.collections
     where view.types.storedKind(apiVersion: collection.apiVersion, name: collection.kind) == nil {

@@ -15,7 +15,9 @@ struct DisruptionScenario: WorkloadScenario {
     DisruptionReconciler(), DeploymentReconciler(kinds: []), ReplicaSetReconciler(),
   ]
   let checkers: [any HistoryChecker] = [DisruptionChecker(healthyMin: 2)]
-  let milestones = [RequiredEvent("a healthy pod is evicted", isReached: DisruptionChecker.isEviction)]
+  let milestones = [
+    RequiredEvent("a healthy pod is evicted", isReached: DisruptionChecker.isEviction)
+  ]
   private(set) var actions: [UserAction]
   private var web = UserWorkload(kind: .deployment, namespace: "default", name: "web")
   private let rule: Rule

@@ -11,7 +11,8 @@ struct JobParallelismChecker: HistoryChecker {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
     guard let job = moment.view.job(of: pod), case let spec = BatchV1.Job(job).spec,
       spec.suspend != true,
-      job.trueJobCondition("FailureTarget") == nil, job.trueJobCondition("SuccessCriteriaMet") == nil
+      job.trueJobCondition("FailureTarget") == nil,
+      job.trueJobCondition("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
     let awaitsTermination = spec.podReplacementPolicy == "Failed"
     let activePods = moment.view.dependents(of: job.meta.uid).filter {
@@ -53,8 +54,9 @@ struct JobCountChecker: HistoryChecker {
     return nil
   }
 
-  private mutating func recordPodChange(from old: StoredObject, to new: StoredObject?, of job: StoredObject)
-  {
+  private mutating func recordPodChange(
+    from old: StoredObject, to new: StoredObject?, of job: StoredObject
+  ) {
     var tally = tallies[job.meta.uid] ?? JobPodTally()
     defer { tallies[job.meta.uid] = tally }
     if new?.pod?.phase == .succeeded, let index = old.completionIndex {
@@ -63,7 +65,8 @@ struct JobCountChecker: HistoryChecker {
     guard !old.meta.finalizers.isEmpty, new?.meta.finalizers.isEmpty ?? true else { return }
     if old.pod?.phase == .succeeded {
       tally.succeeded += 1
-    } else if !old.mayRun || old.meta.isBeingDeleted || job.trueJobCondition("FailureTarget") != nil {
+    } else if !old.mayRun || old.meta.isBeingDeleted || job.trueJobCondition("FailureTarget") != nil
+    {
       tally.failed += 1
     }
   }

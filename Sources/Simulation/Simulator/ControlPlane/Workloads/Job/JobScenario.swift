@@ -53,7 +53,8 @@ struct JobScenario: WorkloadScenario {
     spec.completions = 3
     spec.parallelism = Int64(1 + random.randomBelow(2))
     spec.backoffLimit = 50
-    spec.podReplacementPolicy = random.randomBool(Probability(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
+    spec.podReplacementPolicy =
+      random.randomBool(Probability(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
     spec.template = template(
       app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.randomBelow(8_000))
     return spec

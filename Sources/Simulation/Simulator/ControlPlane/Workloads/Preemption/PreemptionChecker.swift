@@ -32,7 +32,8 @@ struct PreemptionChecker: HistoryChecker {
     if !node.isEmpty, change.old?.pod?.node.isEmpty == true {
       return checkBind(to: node, moment.view)
     }
-    guard let nominated = Self.nominatedNode(of: pod), nominated != change.old.flatMap(Self.nominatedNode)
+    guard let nominated = Self.nominatedNode(of: pod),
+      nominated != change.old.flatMap(Self.nominatedNode)
     else { return nil }
     allowances[nominated, default: 0] += Role(pod) == .loner ? PreemptionScenario.podsPerNode : 1
     return nil

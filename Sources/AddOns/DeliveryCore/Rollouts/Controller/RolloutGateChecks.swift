@@ -1,0 +1,108 @@
+import Base
+import ControllerRuntimeCore
+import HTTP
+import JSON
+import KubeClientCore
+import Objects
+
+/// The queries and Jobs that one Rollout's analysis checks (gates) need now, and their results so
+/// far.
+struct RolloutGateChecks {
+  /// The results, by the measurement names in `RolloutAttempt.pendingRuns`.
+  private(set) var measurements: [String: GateMeasurement] = [:]
+  private(set) var queries: [APIQuery] = []
+  /// The writes for each Job, by its path.
+  private(set) var plans: [String: [APIWrite]] = [:]
+  private let rollout: JSONValue
+  /// The Rollout's Jobs that have not been matched to a gate so far.
+  private var unclaimedJobs: [JSONValue]
+
+  /// The label on a gate's Job. Its value is the name of the attempt.
+  static let attemptLabel = "keelson.dev/rollout-attempt"
+  private static let queryPath =
+    "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
+  /// The timeout of a query. With the default interval, an unresponsive monitor rolls a canary back
+  /// within 10 s.
+  private static let queryTimeout = Duration.seconds(4)
+
+  init(
+    for pair: RolloutAndDeployment, in cache: ControllerCache, replies: RolloutResponses,
+    now: WallTime
+  ) {
+    rollout = pair.rollout
+    unclaimedJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
+    defer { removeUnclaimedJobs(during: pair.progress?.attempt) }
+    guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
+    else { return }
+    let names = Placeholders(
+      canary: workload.replicaSetName(of: attempt.candidate),
+      stable: workload.replicaSetName(of: progress.stable),
+      namespace: rollout.namespace)
+    for (name, run) in attempt.pendingRuns where run.due <= now {
+      switch run.gate.check {
+      case .query(let query, let condition):
+        let path = Self.queryPath + PercentEncoding.encoded(names.substitute(query))
+        let apiQuery = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
+        queries.append(apiQuery)
+        measurements[name] = replies.responses[apiQuery].map(condition.evaluate)
+      case .job(let spec):
+        let job = makeJob(
+          names.substitute(within: spec), of: attempt, within: workload.progressDeadline)
+        measurements[name] = measure(name, by: job, replies: replies)
+      }
+    }
+  }
+
+  private func makeJob(_ spec: JSONValue, of attempt: RolloutAttempt, within limit: Duration)
+    -> JSONValue
+  {
+    let defaults: JSONValue = [
+      "backoffLimit": 0, "activeDeadlineSeconds": .integer(limit.milliseconds / 1000),
+      "template": ["spec": ["restartPolicy": "Never"]],
+    ]
+    return [
+      "metadata": [
+        "labels": [Self.attemptLabel: .string(attempt.name)], "ownerReferences": rollout.asOwner,
+      ],
+      // Remove the TTL, because a Job that is deleted before its outcome is stored would run again.
+      "spec": defaults.merging(spec).merging(["ttlSecondsAfterFinished": .null]),
+    ]
+  }
+
+  /// Starts the Job unless it exists, and returns its outcome once it has one.
+  private mutating func measure(_ measurement: String, by job: JSONValue, replies: RolloutResponses)
+    -> GateMeasurement?
+  {
+    // Shorten the name to fit the limit of 63 characters. The UID prefix keeps shortened names
+    // unique.
+    let stem = rollout.name.prefix(36).prefix { $0 != "." }
+    let name = "\(stem)-\(rollout.uid.prefix(4))\(measurement)"
+    if let index = unclaimedJobs.firstIndex(where: { $0.name == name }) {
+      return Self.outcome(of: unclaimedJobs.remove(at: index))
+    }
+    let address = FollowedCollection.gateJobs.address(of: name, in: rollout.namespace)
+    plans[address.path] = [.create(address, job)]
+    return replies.rejections[address.path].map { .bad("the API server rejected the Job: \($0)") }
+  }
+
+  private static func outcome(of job: JSONValue) -> GateMeasurement? {
+    let conditions = BatchV1.Job(value: job).status.conditions
+    if conditions.isTrue("Complete") { return .good("job/\(job.name) completed") }
+    guard let failed = conditions["Failed"], failed.status == "True" else { return nil }
+    return .bad(
+      "\(failed.reason.isEmpty ? "Failed" : failed.reason); run 'kubectl logs job/\(job.name)'")
+  }
+
+  /// Deletes the Jobs that no gate needs. A finished Job is retained for its log until the next
+  /// attempt.
+  private mutating func removeUnclaimedJobs(during attempt: RolloutAttempt?) {
+    for job in unclaimedJobs where !job.isBeingDeleted {
+      let label = job.label(Self.attemptLabel)
+      guard Self.outcome(of: job) == nil || attempt != nil && label != attempt?.name else {
+        continue
+      }
+      let address = FollowedCollection.gateJobs.address(like: job)
+      plans[address.path] = [.delete(address)]
+    }
+  }
+}

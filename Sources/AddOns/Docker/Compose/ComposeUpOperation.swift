@@ -1,0 +1,284 @@
+import Base
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+import Objects
+
+/// One run of `compose up`. It stores no state of its own, so an interrupted run can be repeated.
+public struct ComposeUpOperation: Sendable {
+  public var recreates = false
+  public var removesOrphans = false
+  /// Whether the run waits until all services are healthy, instead of only started.
+  public var awaitsHealth = false
+  /// Whether existing volumes are expanded to the size that the translation requests.
+  public var resizesVolumes = false
+
+  private let projectClient: ProjectClient
+  private var translation: ProjectTranslation
+  private let inventory: ProjectInventory
+  private let workloads: [ServiceWorkload]
+  private var untouched: [ServiceWorkload] = []
+  /// The workloads to recreate. Each is deleted only immediately before it is created again, so
+  /// that its containers' files are preserved.
+  private var rerun: [ObjectAddress] = []
+
+  public init(_ translation: ProjectTranslation, by projectClient: ProjectClient) async throws {
+    self.projectClient = projectClient
+    self.translation = translation
+    inventory = try await projectClient.inventory()
+    workloads = inventory.workloads
+  }
+
+  /// Leaves the running services as they are, even if their configuration has changed.
+  public mutating func keepRunningServices(except scaled: [String] = []) {
+    untouched = workloads.filter {
+      $0.isActive && project.service(named: $0.name) != nil && !scaled.contains($0.name)
+    }
+    translation.project.services.removeAll { [untouched] service in
+      untouched.contains { $0.name == service.name }
+    }
+  }
+
+  /// Like `keepRunningServices`, but throws if a stopped or scaled service would be recreated.
+  public mutating func forbidRecreation(scaling names: [String]) throws(ComposeFinding) {
+    let scaled = workloads.filter {
+      names.contains($0.name) && $0.replicas != project.service(named: $0.name)?.replicas
+    }
+    keepRunningServices(except: scaled.map(\.name))
+    for workload in workloads where workload.isActive || workload.keepsFiles {
+      guard let service = project.service(named: workload.name),
+        retainedFilesName(of: service) == nil
+      else { continue }
+      throw service.field.error(
+        "`up` would recreate its containers; omit --no-recreate, "
+          + "or start them unchanged with `keelson compose start`")
+    }
+  }
+
+  private var project: Project { translation.project }
+
+  public mutating func run() async throws {
+    for service in project.services { try await validateWithDryRun(service) }
+    translation = try await projectClient.mountImageVolumes(
+      ImageVolumes(translation, in: inventory, recreates: recreates))
+    try checkHealthDependencies()
+    if resizesVolumes { try await resizeVolumes() }
+    let orphans = inventory.orphans(of: project)
+    if !removesOrphans, let first = orphans.first {
+      projectClient.report(
+        "warning: found orphan service \(first.name); remove it with --remove-orphans")
+    }
+    let stale = inventory.staleObjects(for: translation, recreating: recreates)
+    let unchanged = Set(
+      project.services.filter { retainedFilesName(of: $0) != nil }.map(\.objectName))
+    rerun = workloads.map(\.address).filter { stale.contains($0) && unchanged.contains($0.name) }
+    try await projectClient.remove(
+      stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
+    for object in translation.supportingObjects { try await projectClient.apply(object) }
+    // Services may share a volume, so all volumes are initialized before any service starts.
+    try await prepareVolumes()
+    try await startInOrder()
+    try await projectClient.restartDependents(since: workloads)
+    if translation.hasUnlimitedVolumes { try await reportSizeLimits() }
+    let names = project.services.map(\.objectName) + untouched.map(\.address.name)
+    if awaitsHealth { try await projectClient.awaitHealth(of: projectClient.workloads(names)) }
+  }
+
+  private func checkHealthDependencies() throws(ComposeFinding) {
+    for dependency in project.services.flatMap(\.dependencies)
+    where dependency.condition == .healthy && dependency.isRequired {
+      guard let other = project.service(named: dependency.service), other.healthCheck == nil,
+        other.replicas > 0
+      else { continue }
+      throw other.field.error(
+        "another service waits for it to be healthy, but it has no health check; "
+          + "add `healthcheck`, "
+          + "or use --force-recreate if an earlier release ignored the image's HEALTHCHECK")
+    }
+  }
+
+  private func resizeVolumes() async throws {
+    for claim in translation.claims {
+      guard let (request, isUnlimited) = inventory.size(ofClaim: claim),
+        let desired = Quantity(json: .string(translation.volumeSize))
+      else { continue }
+      if desired > request {
+        try await projectClient.client.patch(
+          claim.address.path, merging: ["spec": claim.at("spec")])
+        projectClient.report(
+          "requested \(desired) for volume \(claim.name); see `kubectl get pvc -n \(projectClient.name)`"
+        )
+      }
+      if isUnlimited || desired < request {
+        projectClient.report(
+          "warning: --volume-size cannot limit the existing volume \(claim.name)")
+      }
+    }
+  }
+
+  /// Reports the new volumes that have a size limit. A quota or another StorageClass can impose one
+  /// on a volume that was requested without a limit.
+  private func reportSizeLimits() async throws {
+    for claim in translation.claims where !inventory.containsObject(claim) {
+      guard
+        let name = try await projectClient.client.get(claim.address.path)?.at("spec", "volumeName")
+          .string
+      else { continue }
+      let volume = try await projectClient.listIfPermitted(
+        ObjectAddress("v1", "PersistentVolume", name: name).watchPath
+      ).first
+      guard volume?.annotation("keelson.dev/size-not-enforced") == nil else { continue }
+      let verb = volume == nil ? "may be" : "is"
+      projectClient.report(
+        "volume \(claim.name) \(verb) limited to \(translation.volumeSize); see --volume-size")
+    }
+  }
+
+  /// Throws if a claim that the project would use belongs to a volume with another name.
+  public func checkClaimNames() throws(ComposeFinding) {
+    if let conflict = inventory.nameConflicts(with: translation).first { throw conflict }
+  }
+
+  /// Creates the missing claims, and initializes them with the files from their images.
+  public func prepareVolumes() async throws {
+    // Do not update existing claims, because a claim may have been expanded and cannot shrink.
+    for claim in translation.claims where !inventory.containsObject(claim) {
+      try await projectClient.apply(claim)
+    }
+    for (claim, patch) in inventory.namePatches(for: translation) {
+      try await projectClient.client.patch(claim.path, merging: patch)
+    }
+    for service in project.services { try await initializeVolumes(of: service) }
+  }
+
+  /// Validates a service with a dry run, before any running workload is changed.
+  private func validateWithDryRun(_ service: Service) async throws(ComposeFinding) {
+    let desired = translation.workload(of: service)
+    let exists = workloads.contains { $0.address == desired.address }
+    if let reason = await projectClient.rejectionReason(of: desired, isReplacement: exists) {
+      throw service.field.error(reason)
+    }
+    // Also check a pod, because Pod Security Admission accepts every workload and rejects only its
+    // pods.
+    let pod = ObjectAddress("v1", "Pod", namespace: projectClient.name, name: desired.name)
+      .makeObject(desired.at("spec", "template"))
+    if exists, service.replicas > 0,
+      let reason = await projectClient.rejectionReason(of: pod, isReplacement: true),
+      reason.contains(bytes: "violates PodSecurity")
+    {
+      throw service.field.error("not started: \(reason); see 'keelson help pod-security'")
+    }
+  }
+
+  /// Starts the services in dependency order. Independent services start in parallel.
+  private func startInOrder() async throws {
+    try await withThrowingTaskGroup(of: String.self) { group in
+      var launched: Set<String> = []
+      var started: Set<String> = []
+      while true {
+        for service in project.startableServices(after: started)
+        where launched.insert(service.name).inserted {
+          group.addTask {
+            try await start(service)
+            return service.name
+          }
+        }
+        guard let name = try await group.next() else { return }
+        started.insert(name)
+      }
+    }
+  }
+
+  private func start(_ service: Service) async throws {
+    for dependency in service.dependencies where dependency.condition != .started {
+      do {
+        if let other = project.service(named: dependency.service) {
+          try await waitFor(dependency.condition, of: other)
+        } else if let other = untouched.first(where: { $0.name == dependency.service }) {
+          try await projectClient.waitFor(
+            ServiceWaitTarget(dependency.condition, of: other), at: other.name)
+        }
+      } catch let finding as ComposeFinding where !dependency.isRequired {
+        projectClient.report("warning: \(finding)")
+      }
+    }
+    let existing = workloads.first { $0.address.name == service.objectName }
+    let name = retainedFilesName(of: service) ?? Hex.zeroPadded(Machine.randomUInt64())
+    let desired = translation.workloadWithControlSettings(of: service, filesName: name)
+    if let existing, rerun.contains(existing.address) {
+      try await projectClient.removeKeepingFiles(existing)
+    } else if let existing, retainedFilesName(of: service) != nil,
+      existing.inPlaceUpdateWrite(to: desired) == nil
+    {
+      try await projectClient.reserveFiles(ofActive: existing, before: "updated")
+    }
+    for write in existing?.scaleDownOrderWrites(to: service.replicas) ?? [] {
+      do { try await projectClient.client.perform(write) } catch {
+        if error.status != 404 { throw error }
+      }
+    }
+    try await projectClient.createOrReplace(workload: desired, over: existing)
+    if let existing { try await projectClient.resume(existing.containers, of: existing) }
+    if let existing, retainedFilesName(of: service) != nil {
+      warn(aboutReplicasOf: existing, as: service)
+    }
+    try await waitFor(.started, of: service)
+    if let existing { try await projectClient.removeHelperPod(existing.placeholderAddress) }
+  }
+
+  private func warn(aboutReplicasOf existing: ServiceWorkload, as service: Service) {
+    if existing.mayRemoveOlderReplicas(scalingTo: service.replicas) {
+      projectClient.report(
+        "warning: scaling down can remove any replica of \(service.name); "
+          + "to recover its files outside of volumes, scale up to \(existing.replicas) again")
+    }
+    guard !rerun.contains(existing.address) else { return }
+    do { try existing.checkNoExitedReplica() } catch { projectClient.report("warning: \(error)") }
+  }
+
+  /// Returns the name under which the node stores the files of the service's existing containers,
+  /// or nil if the containers will be recreated.
+  private func retainedFilesName(of service: Service) -> String? {
+    let existing = workloads.first { !recreates && $0.address.name == service.objectName }
+    return existing?.retainedFilesName(keptFor: service, in: translation)
+  }
+
+  private func waitFor(_ condition: ServiceDependency.Condition, of service: Service) async throws {
+    let goal = ServiceWaitTarget(
+      condition, of: service, workload: translation.workload(of: service))
+    try await projectClient.waitFor(
+      goal, at: "\(service.field.location): \(service.name)", named: service.name)
+  }
+
+  private func initializeVolumes(of service: Service) async throws {
+    let mounts = inventory.uninitializedMounts(of: service)
+    let pod = translation.volumeInitializationPod(of: service, for: mounts)
+    if mounts.isEmpty { return }
+    projectClient.report("\(service.name) initializing volumes")
+    try await projectClient.apply(pod)
+    var seeder = Container(pod: pod)
+    _ = try await projectClient.client.wait(
+      for: pod.address.watchPath, within: projectClient.timeout
+    ) { pods in
+      seeder = Container(pod: pods.first ?? pod)
+      return seeder.isStuck || seeder.isFinished
+    }
+    try await projectClient.remove([pod.address])
+    guard seeder.isFinished else {
+      throw service.field.error(
+        "cannot initialize the new volumes: the pod that copies files from the image did not finish"
+          + "; its status is \"\(seeder.statusText)\"")
+    }
+    if seeder.state != .exited(code: 0) {
+      let message =
+        "failed to copy the image's files into the new volumes; the image needs `sh` and `cp`"
+      projectClient.report("warning: \(service.field.warning(message))")
+    }
+    for volume in mounts.compactMap(\.volume) {
+      let mark: JSONValue = ["metadata": ["annotations": [ComposeMetadata.seeded: "true"]]]
+      try await projectClient.client.patch(inventory.claimAddress(of: volume).path, merging: mark)
+    }
+  }
+}

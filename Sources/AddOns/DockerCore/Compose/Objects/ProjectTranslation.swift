@@ -1,0 +1,140 @@
+public import Base
+public import JSON
+import KubeClientCore
+
+/// Translates a project into Kubernetes objects.
+public struct ProjectTranslation: Sendable {
+  public var project: Project
+  public var namespace: String
+  public var files: [FileObjectReference: Bytes] = [:]
+  /// The node for all pods. It has the files of bind mounts and publishes the ports.
+  public var node: HostNode?
+  public var volumeSize = "10Gi"
+  /// Whether new local volumes can grow beyond `volumeSize`, as Docker's volumes can.
+  public var hasUnlimitedVolumes = false
+  /// The affinity of the pods that initialize volumes. A volume is created on the node where that
+  /// pod runs.
+  public var seedAffinity = JSONValue.null
+
+  public init(_ project: Project) {
+    self.project = project
+    namespace = project.name
+  }
+
+  /// All objects, in an order in which they can be applied.
+  public var objects: [JSONValue] {
+    [namespaceObject] + claims + supportingObjects + project.services.map(workload)
+  }
+
+  public var namespaceObject: JSONValue {
+    var labels = projectLabels
+    if project.services.contains(where: \.needsSharing) { labels[ComposeMetadata.sharing] = "true" }
+    return ObjectAddress("v1", "Namespace", name: namespace)
+      .makeObject(["metadata": ["labels": .dictionary(labels)]])
+  }
+
+  /// The objects that must exist before the first pod starts.
+  public var supportingObjects: [JSONValue] {
+    let network = project.services.flatMap {
+      hostNameServices(of: $0) + [nodePortService(of: $0)].compactMap(\.self) + [
+        networkPolicy(of: $0)
+      ]
+    }
+    let usedNames = Set(network.map(\.name))
+    return fileObjects + network
+      + project.services.flatMap { containerNameServices(of: $0, except: usedNames) }
+  }
+
+  /// Returns the labels that select the service's pods.
+  public func labels(of service: Service) -> [String: String] {
+    [ComposeMetadata.project: project.name, ComposeMetadata.service: service.objectName]
+  }
+
+  public func workload(of service: Service) -> JSONValue {
+    let isJob = project.isJob(service)
+    let template = podTemplate(of: service)
+    let spec =
+      isJob ? jobSpec(of: service, template) : longRunningWorkloadSpec(of: service, template)
+    // The version covers only the pod template of a Deployment, which can be scaled without
+    // replacing its pods. It covers the whole spec of a Job, which cannot be changed.
+    let version = KubernetesNames.shortChecksum((isJob ? spec : template).text())
+    let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
+    let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
+    let workload = makeObject(
+      isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
+      labels: labels(of: service),
+      ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
+    return JSONMergePatch.apply(
+      ["metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]]], to: workload)
+  }
+
+  /// Returns the annotations that let `start` and `stop` work without the Compose file.
+  private func annotations(of service: Service) -> [String: String] {
+    var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
+    { $1 }
+    let conditions = service.dependencies.filter(\.isRequired).map {
+      (KubernetesNames.dnsLabel($0.service), $0.condition.rawValue)
+    }
+    annotations[ComposeMetadata.dependencies] = JSONValue.dictionary(
+      Dictionary(conditions) { first, _ in first }
+    ).text()
+    annotations[ComposeMetadata.healthSeconds] = service.healthCheck.map {
+      String($0.deadlineSeconds)
+    }
+    annotations[ComposeMetadata.restarts] = service.restart == .always ? "true" : nil
+    let causes = service.dependencies.filter(\.restarts).map {
+      KubernetesNames.dnsLabel($0.service)
+    }
+    if !causes.isEmpty { annotations[ComposeMetadata.restartsWith] = causes.joined(separator: " ") }
+    annotations[ComposeMetadata.oneOff] = service.original
+    return annotations
+  }
+
+  private func longRunningWorkloadSpec(of service: Service, _ template: JSONValue) -> JSONValue {
+    let spec: JSONValue = [
+      "replicas": .integer(service.replicas),
+      "selector": ["matchLabels": .dictionary(labels(of: service))],
+      // The old container must release its ports and its data first.
+      "strategy": ["type": "Recreate"], "template": template,
+    ]
+    guard service.isIndexed else { return spec }
+    return spec.merging([
+      "strategy": .null, "serviceName": .string(service.objectName),
+      "podManagementPolicy": "Parallel",
+    ])
+  }
+
+  private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
+    // With a retry limit, each retry gets a new pod, because a Job that fails would delete a
+    // restarting pod and its log.
+    let restarts: JSONValue = [
+      "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
+    ]
+    let spec: JSONValue = [
+      "parallelism": .integer(service.replicas), "completions": .integer(service.replicas),
+      "backoffLimit": .integer(service.retries ?? Int(Int32.max)),
+      "template": JSONMergePatch.apply(restarts, to: template),
+    ]
+    guard service.replicas > 1 else { return spec }
+    // One replica's failure must not stop the others.
+    return spec.merging([
+      "completionMode": "Indexed", "backoffLimit": .integer(Int32.max),
+      "backoffLimitPerIndex": .integer(service.retries),
+    ])
+  }
+
+  var projectLabels: [String: String] { [ComposeMetadata.project: project.name] }
+
+  func nameAnnotations(_ name: String) -> [String: String] {
+    [ComposeMetadata.projectName: project.givenName, ComposeMetadata.name: name]
+  }
+
+  func makeObject(
+    _ apiVersion: String, _ kind: String, named name: String, labels: [String: String],
+    _ fields: JSONValue
+  ) -> JSONValue {
+    let address = ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
+    let head = address.makeObject(["metadata": ["labels": .dictionary(labels)]])
+    return JSONMergePatch.apply(fields, to: head)
+  }
+}

@@ -1,0 +1,104 @@
+import Base
+import PromQL
+
+/// Records what was sent to one integration, and queues the messages that it has not accepted yet.
+///
+/// Messages are sent one at a time and in order, so an alert never resolves before it has fired.
+/// Times are in milliseconds since 1970.
+struct NotificationOutbox: Sendable {
+  /// The groups of firing alerts as last notified, by their labels.
+  private(set) var groups: [Labels: AlertGroup] = [:]
+  private(set) var messages: [String] = []
+  private var queuedBytes = 0
+  private var isPosting = false
+  private var failures = 0
+  private var retryAt = Int64.min
+  private var retryMilliseconds: Int64 = 0
+  /// The reason why messages cannot be delivered. It is set after three consecutive failures or a
+  /// dropped message, and cleared by the next delivery.
+  private(set) var problem: String?
+
+  struct AlertGroup {
+    var alerts: [Labels: Alert] = [:]
+    var repeatMilliseconds: Int64?
+    var notifiedAt: Int64 = 0
+  }
+
+  /// The queue size limit. A full outbox queues no more messages; once it has space, it sends the
+  /// current state.
+  private static let bytesMax = 16 << 20
+  private static let retryMillisecondsMax: Int64 = 60_000
+  private static let requestedDelayMax = Duration.seconds(3600)
+
+  init(groups: [Labels: AlertGroup] = [:], messages: [String] = []) {
+    self.groups = groups
+    self.messages = messages
+    queuedBytes = messages.reduce(0) { $0 + $1.utf8.count }
+  }
+
+  var due: Int64? { isPosting || messages.isEmpty ? nil : retryAt }
+
+  /// Queues a message for each group that has changed since its last notification, or is due for a
+  /// repeat. Returns whether any state changed that must be saved.
+  mutating func update(
+    to current: [Labels: AlertGroup], for integration: ReceiverIntegration, externalURL: String,
+    now: Int64
+  ) -> Bool {
+    // Do not queue repeats for an integration that is down.
+    let mayRepeat = messages.isEmpty
+    var hasChanged = false
+    for labels in Set(groups.keys).union(current.keys).sorted() where queuedBytes < Self.bytesMax {
+      let old = groups[labels] ?? AlertGroup()
+      var new = current[labels] ?? AlertGroup()
+      let cleared = old.alerts.filter { new.alerts[$0.key] == nil }
+      let resolved = integration.sendsResolved ? cleared.valuesByKey : []
+      let hasUpdate = !resolved.isEmpty || new.alerts.keys.contains { old.alerts[$0] == nil }
+      let isRepeated = mayRepeat && now - old.notifiedAt >= new.repeatMilliseconds ?? .max
+      new.notifiedAt = old.notifiedAt
+      if hasUpdate || isRepeated {
+        let notification = Notification(
+          groupLabels: labels, firing: new.alerts.valuesByKey, resolved: resolved, time: now)
+        queue(notification.body(for: integration, externalURL: externalURL))
+        new.notifiedAt = now
+      }
+      groups[labels] = new.alerts.isEmpty ? nil : new
+      if hasUpdate || isRepeated || !cleared.isEmpty { hasChanged = true }
+    }
+    return hasChanged
+  }
+
+  private mutating func queue(_ message: String) {
+    messages.append(message)
+    queuedBytes += message.utf8.count
+  }
+
+  /// Returns the message to send now, if any. The caller must then call `removePostedMessage` or
+  /// `recordFailure`.
+  mutating func startDuePost(now: Int64) -> String? {
+    let isClockSetBack = retryAt > now + max(retryMilliseconds, Self.retryMillisecondsMax)
+    guard let due, due <= now || isClockSetBack else { return nil }
+    isPosting = true
+    return messages[0]
+  }
+
+  /// Removes the message that was sent. If the server rejected it, `rejection` is the reason.
+  mutating func removePostedMessage(rejection: String? = nil) {
+    guard isPosting else { return }
+    problem = rejection
+    queuedBytes -= messages.removeFirst().utf8.count
+    (isPosting, failures, retryAt) = (false, 0, .min)
+  }
+
+  /// Records a failure, and doubles the retry delay. Returns whether it is the first consecutive
+  /// failure.
+  mutating func recordFailure(_ reason: String, retryAfter: Duration?, now: Int64) -> Bool {
+    retryMilliseconds = max(
+      min(Self.retryMillisecondsMax, 1000 << min(failures, 16)),
+      min(retryAfter ?? .zero, Self.requestedDelayMax).milliseconds)
+    retryAt = now + retryMilliseconds
+    isPosting = false
+    failures += 1
+    if failures >= 3 || retryMilliseconds > Self.retryMillisecondsMax { problem = reason }
+    return failures == 1
+  }
+}

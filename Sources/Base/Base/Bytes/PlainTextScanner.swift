@@ -1,0 +1,54 @@
+extension [UInt8] {
+  /// Finds the first byte, from `start` on, that is not ASCII or that JSON escapes in strings: a
+  /// quotation mark, a backslash or a control character (RFC 8259 section 7).
+  ///
+  /// Returns its index, or `count` if there is none, or `start` if that is past the end. It scans
+  /// eight bytes at a time.
+  @inlinable
+  public func plainTextEnd(from start: Int) -> Int {
+    // Safety: every load ends at or before the borrowed bytes' end.
+    unsafe withUnsafeBytes { text in
+      var offset = start
+      while offset + 8 <= text.count {
+        let word = unsafe text.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+        let ends = PlainTextScanner.specialByteMask(in: UInt64(littleEndian: word))
+        if ends != 0 { return offset + ends.trailingZeroBitCount / 8 }
+        offset += 8
+      }
+      while offset < text.count,
+        unsafe PlainTextScanner.specialByteMask(in: UInt64(text[offset])) & 0x80 == 0
+      {
+        offset += 1
+      }
+      return offset
+    }
+  }
+
+  /// Like `plainTextEnd`, but skips non-ASCII characters.
+  @inlinable
+  public func unescapedTextEnd(from start: Int) -> Int {
+    var offset = plainTextEnd(from: start)
+    while offset < count, self[offset] >= 0x80 {
+      // Non-ASCII bytes usually occur in runs.
+      repeat { offset += 1 } while offset < count && self[offset] >= 0x80
+      offset = plainTextEnd(from: offset)
+    }
+    return offset
+  }
+}
+
+@usableFromInline
+enum PlainTextScanner {
+  /// Sets the top bit of each byte that ends a run of plain bytes, and no other bits. Only the
+  /// lowest set bit is reliable, because a subtraction may borrow from the next byte.
+  ///
+  /// XOR turns the searched byte into 0, and 0 - 1 sets its top bit.
+  @inlinable
+  static func specialByteMask(in word: UInt64) -> UInt64 {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let quotes = word ^ ones &* UInt64(UInt8(ascii: "\""))
+    let backslashes = word ^ ones &* UInt64(UInt8(ascii: "\\"))
+    let ends = (word &- ones &* 0x20) | (quotes &- ones) | (backslashes &- ones) | word
+    return ends & (ones &* 0x80)
+  }
+}

@@ -1,0 +1,67 @@
+import AddOnBundles
+import Base
+import CommandKit
+import Cryptography
+import JSON
+import Linux
+
+extension AddOnHostFiles {
+  func leafCertificates(of bundle: AddOnBundle) -> [LeafCertificateSpec] {
+    var leafCertificates: [LeafCertificateSpec] = []
+    if let process = bundle.process {
+      leafCertificates.append(makeLeafSpec("api", at: .api))
+      if process.needsStoreCertificate {
+        leafCertificates.append(makeLeafSpec("store", at: .storeClients))
+      }
+    }
+    if !bundle.serverNames.isEmpty {
+      var serving = makeLeafSpec("serving", at: .api)
+      serving.usage = .server
+      serving.hostNames = bundle.serverNames.filter { IPv4Address($0) == nil }
+      serving.addresses = bundle.serverNames.filter { IPv4Address($0) != nil }
+      leafCertificates.append(serving)
+    }
+    return leafCertificates
+  }
+
+  private func makeLeafSpec(_ name: String, at domain: TrustDomain) -> LeafCertificateSpec {
+    LeafCertificateSpec(
+      name: "addons/\(addOn.name)/\(name)", domain: domain, user: AddOn.userName(of: addOn.name))
+  }
+
+  /// Updates the kubeconfig and the copies of the CA certificates. The copies let a pod mount them
+  /// without access to the rest of `pki`.
+  func updateKubeconfigAndCAs(of bundle: AddOnBundle) throws {
+    func copyCABundle(_ domain: TrustDomain, to target: String) throws {
+      try Files.update(
+        target, to: try Files.read(plan.caBundlePath(domain, in: directory)), mode: 0o644)
+    }
+    try copyCABundle(.api, to: certificateDirectory + "/ca.crt")
+    try copyCABundle(.api, to: path + "/ca.crt")
+    guard let process = bundle.process, let server = plan.apiServers.first else { return }
+    if process.needsStoreCertificate {
+      try copyCABundle(.storeClients, to: certificateDirectory + "/store-ca.crt")
+    }
+    try Files.update(kubeconfig, to: makeKubeconfig(to: server).encoded)
+  }
+
+  /// The kubeconfig refers to files, so that a running process picks up renewed certificates.
+  private func makeKubeconfig(to server: ClusterAPIServer) -> Kubeconfig {
+    func certificateFilePath(_ name: String) -> JSONValue {
+      .string("\(certificateDirectory)/\(name)")
+    }
+    let name = JSONValue.string(Kubeconfig.name)
+    let cluster: JSONValue = [
+      "server": .string(server.url), "certificate-authority": certificateFilePath("ca.crt"),
+    ]
+    let user: JSONValue = [
+      "client-certificate": certificateFilePath("api.crt"),
+      "client-key": certificateFilePath("api.key"),
+    ]
+    return Kubeconfig(value: [
+      "apiVersion": "v1", "kind": "Config", "current-context": name,
+      "clusters": [["name": name, "cluster": cluster]], "users": [["name": name, "user": user]],
+      "contexts": [["name": name, "context": ["cluster": name, "user": name]]],
+    ])
+  }
+}

@@ -1,0 +1,253 @@
+public import Base
+public import EtcdAPI
+import JSON
+import Linux
+public import Objects
+public import ReconcilerKit
+import ReconcilerRuntimeCore
+public import Registry
+public import StoreClient
+
+/// Direct access to API objects in the store, for administrator commands. It validates writes with
+/// the same registry as the API server, which it calls only for writes that need a webhook.
+public struct DirectObjectClient: Sendable {
+  public let client: StoreClient
+  public let registry = ObjectRegistry(writer: "keelson")
+  /// Sends writes that need an admission webhook to an API server.
+  public let admission: (any AdmissionClient)?
+
+  public init(client: StoreClient, admission: (any AdmissionClient)? = nil) {
+    self.client = client
+    self.admission = admission
+  }
+
+  /// The maximum number of keys that one Txn reads. etcd allows 128 operations.
+  private static let keysMax = 128
+  /// The number of objects in one page of a list.
+  private static let pageSize: Int64 = 500
+
+  /// Returns a context that provides names, UIDs and timestamps for a write.
+  public static func makePlanContext() -> PlanContext {
+    PlanContext(now: Machine.wallTime(), random: PRNG(seed: Machine.randomUInt64()))
+  }
+
+  /// Reads the given objects, and all objects under the prefixes. Missing objects are omitted. Each
+  /// prefix must end with a slash.
+  public func readView(of keys: [ObjectKey], below prefixes: [Bytes] = []) async throws
+    -> ClusterView
+  {
+    var view = ClusterView()
+    let ranges =
+      prefixes.map { RangeRequest(key: $0, rangeEnd: Self.rangeEnd(ofPrefix: $0)) }
+      + keys.map { RangeRequest(key: StoreKey.object($0).bytes) }
+    for start in stride(from: 0, to: ranges.count, by: Self.keysMax) {
+      let part = ranges[start..<min(start + Self.keysMax, ranges.count)]
+      let reads = part.map { RequestOp(request: .range($0)) }
+      for response in try await client.txn(TxnRequest(success: reads)).responses {
+        guard case .range(let range)? = response.response else { continue }
+        for kv in range.kvs { _ = view.put(try Self.decodeObject(kv)) }
+      }
+    }
+    return view
+  }
+
+  /// Like `view(of:below:)`, but also reads the params of the admission policies in the view; see
+  /// `context(for:)`.
+  public func readViewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws
+    -> ClusterView
+  {
+    var kinds: Set<Kind> = []
+    while true {
+      let params = kinds.sorted().map { KeyCollection.objects($0).prefix }
+      let view = try await readView(of: keys, below: prefixes + params)
+      if view.paramKinds.isSubset(of: kinds) { return view }
+      kinds.formUnion(view.paramKinds)
+    }
+  }
+
+  /// Returns the context for a write against a view that `readViewWithParams` has read.
+  public static func makePlanContext(for view: ClusterView) -> PlanContext {
+    var context = makePlanContext()
+    context.admission.cachedKinds = view.paramKinds
+    return context
+  }
+
+  /// Returns the keys that exist, each as an empty object.
+  func existingKeys(of keys: [StoreKey]) async throws -> [StoredObject] {
+    var found: [StoredObject] = []
+    for start in stride(from: 0, to: keys.count, by: Self.keysMax) {
+      let part = keys[start...].prefix(Self.keysMax)
+      let reads = part.map {
+        RequestOp(request: .range(RangeRequest(key: $0.bytes, keysOnly: true)))
+      }
+      for (key, result) in zip(part, try await client.txn(TxnRequest(success: reads)).responses) {
+        guard case .range(let range)? = result.response, let kv = range.kvs.first else { continue }
+        found.append(
+          StoredObject(
+            key: key, json: JSONObject(), createRevision: kv.createRevision,
+            modRevision: kv.modRevision))
+      }
+    }
+    return found
+  }
+
+  /// Returns the registry as configured for this cluster. If the cluster has ServiceAccounts, a
+  /// pod's account must exist.
+  public func clusterRegistry() async throws -> ObjectRegistry {
+    let accounts = KeyCollection.objects(.serviceAccount).prefix
+    let first = RangeRequest(
+      key: accounts, rangeEnd: Self.rangeEnd(ofPrefix: accounts), limit: 1, keysOnly: true)
+    var registry = registry
+    registry.hasAdmissionRules = true
+    registry.hasServiceAccounts = try await !client.range(first).kvs.isEmpty
+    return registry
+  }
+
+  /// Returns the range end for a prefix that ends with a slash. `0` is the next byte after `/`.
+  static func rangeEnd(ofPrefix prefix: Bytes) -> Bytes {
+    Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
+  }
+
+  public func object(_ key: ObjectKey) async throws -> StoredObject? {
+    try await readView(of: [key])[key]
+  }
+
+  /// Returns all objects of a kind at one revision, in one namespace if one is given. A key that
+  /// cannot be decoded is an error, or only a warning with `skipsUnreadable`.
+  public func list(
+    _ kind: Kind, in namespace: String?, skipsUnreadable: Bool = false
+  ) async throws -> (objects: [StoredObject], revision: Int64) {
+    let prefix =
+      namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
+      ?? KeyCollection.objects(kind).prefix
+    return try await list(prefix, skipsUnreadable: skipsUnreadable)
+  }
+
+  /// Returns the objects under a prefix at a revision, by default the current one.
+  public func list(_ prefix: Bytes, at revision: Int64 = 0, skipsUnreadable: Bool) async throws
+    -> (objects: [StoredObject], revision: Int64)
+  {
+    let end = Self.rangeEnd(ofPrefix: prefix)
+    var objects: [StoredObject] = []
+    var request = RangeRequest(
+      key: prefix, rangeEnd: end, limit: Self.pageSize, revision: revision)
+    while true {
+      let page = try await client.range(request)
+      if request.revision == 0 { request.revision = page.header?.revision ?? 0 }
+      objects +=
+        skipsUnreadable
+        ? page.kvs.compactMap(Self.decodeObjectOrWarn) : try page.kvs.map(Self.decodeObject)
+      guard page.more, let last = page.kvs.last else { return (objects, request.revision) }
+      request.key = Bytes(last.key.array + [0])
+    }
+  }
+
+  /// Watches for changes after the revision that `list` returned.
+  public func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
+    let prefix =
+      namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
+      ?? KeyCollection.objects(kind).prefix
+    var request = WatchCreateRequest(
+      key: prefix, rangeEnd: Self.rangeEnd(ofPrefix: prefix), startRevision: revision + 1,
+      prevKv: true)
+    // Progress notifications let an idle watch survive compactions and member failures.
+    request.progressNotify = true
+    return client.watch(request)
+  }
+
+  /// Returns the Txn that an API server produces for a step, or nil if the step is outdated.
+  public func admittedTransaction(_ step: DelegatedStep) async throws -> ObjectTransaction? {
+    guard let admission else {
+      throw ObjectCommandError(
+        "error: an admission webhook or policy must check this change, but this command "
+          + "bypasses the API server; use --kubeconfig")
+    }
+    switch try await admission.admit(step) {
+    case .admitted(let transaction): return transaction
+    case .outdated: return nil
+    case .rejected(let rejection): throw rejection
+    }
+  }
+
+  /// Commits the transaction. Returns false if a comparison fails. No Event lease is needed,
+  /// because administrator commands record no Events.
+  public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
+    var request = transaction.txnRequest(eventLease: 0)
+    request.client = "keelson"
+    return try await client.txn(request).succeeded
+  }
+
+  /// Deletes the key if it cannot be decoded. Returns whether it did.
+  public func deleteIfUnreadable(_ key: ObjectKey) async throws -> Bool {
+    let stored = StoreKey.object(key)
+    guard let kv = try await client.range(RangeRequest(key: stored.bytes)).kvs.first else {
+      return false
+    }
+    do throws(UndecodableObjectError) {
+      _ = try StoredObject(decoding: kv)
+      return false
+    } catch {
+      return try await commit(
+        ObjectTransaction(
+          compares: [.init(key: kv.key, modRevision: kv.modRevision)],
+          writes: [.delete(key: stored)]))
+    }
+  }
+
+  public static func decodeObject(_ kv: KeyValue) throws -> StoredObject {
+    do throws(UndecodableObjectError) {
+      return try StoredObject(decoding: kv)
+    } catch {
+      throw ObjectCommandError("error: " + message(about: kv, error))
+    }
+  }
+
+  /// Returns nil, after printing a warning, if the value cannot be decoded.
+  public static func decodeObjectOrWarn(_ kv: KeyValue) -> StoredObject? {
+    do throws(UndecodableObjectError) {
+      return try StoredObject(decoding: kv)
+    } catch {
+      printError("Warning: " + message(about: kv, error))
+      return nil
+    }
+  }
+
+  private static func message(about kv: KeyValue, _ error: UndecodableObjectError) -> String {
+    let reason =
+      switch error {
+      case .unknownKey: "the key does not have the format of a Kubernetes object key"
+      case .notJSON(_, let line, let column):
+        "its value is not valid JSON (line \(line), column \(column))"
+      case .notAnObject: "its value is not a JSON object"
+      case .wrongIdentity:
+        "its metadata does not match the name in the key, or lacks a required uid"
+      }
+    return "cannot read the key \(GoStringFormatting.quoted(kv.key)): \(reason); "
+      + "restore it, or remove it with 'keelson store del'"
+  }
+}
+
+/// An error of an object command, which prints the message and exits with code 1.
+public struct ObjectCommandError: Error, CustomStringConvertible {
+  public let message: String
+
+  public init(_ message: String) {
+    self.message = message
+  }
+
+  public static func conflict(_ key: ObjectKey) -> ObjectCommandError {
+    ObjectCommandError(
+      "Error from server (Conflict): \(key.kind.qualifiedPlural) \"\(key.name)\" keeps being "
+        + "modified by other clients; try again")
+  }
+
+  public var description: String { message }
+}
+
+/// A client that sends a write to an API server for admission.
+public protocol AdmissionClient: Sendable {
+  /// The directory of the cluster that the command uses, if it is known.
+  var directory: String? { get }
+
+  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.AdmissionOutcome
+}

@@ -1,0 +1,152 @@
+public import Base
+import HTTP
+import Objects
+import ReconcilerKit
+import Registry
+
+/// The read-only server state that is available to a handler.
+struct ServerContext: Sendable {
+  /// Every API object, up to `revision`.
+  let view: ClusterView
+  let revision: Int64
+  /// Whether the view is populated.
+  let isReady: Bool
+  let settings: APISettings
+  let now: WallTime
+  let instant: Instant
+  /// The RBAC rules at `revision`.
+  let access: RBACIndex
+  let tokens: TokenCache
+  /// Nil if no OIDC issuer is configured.
+  let issuerKeys: OIDCKeyCache?
+  let labels: ObjectLabelIndex
+  let extensions: ExtensionAPIs
+  let unreadable: UnreadableKeys
+}
+
+/// The settings that all API servers of a cluster share.
+public struct APISettings: Equatable, Sendable {
+  /// The `iss` claim of the service account tokens that are issued and accepted.
+  public var issuer = "https://kubernetes.default.svc.cluster.local"
+  /// The API server's audiences. A token for none of them is rejected.
+  public var audiences = ["https://kubernetes.default.svc.cluster.local"]
+
+  /// The keys that verify tokens, as a JWK Set (RFC 7517). Nil if no service account tokens are
+  /// accepted.
+  public var tokenKeys: Bytes?
+
+  public var hasBootstrapTokens = false
+  /// The issuer whose ID tokens are accepted.
+  @IndirectOptional public var oidc: OIDCSettings?
+
+  /// Whether pods must run as existing service accounts. See `ObjectRegistry`.
+  public var hasServiceAccounts = false
+
+  public init() {}
+}
+
+/// Routes an authenticated request to its handler.
+enum RequestRouter {
+  /// Runs repeatedly until it responds (see `RequestState`). A thrown error becomes the response
+  /// once the view is fresh.
+  static func routeRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction {
+    if exchange.info.resource == nil, exchange.info.target.path == DelegatedStep.path {
+      return try DelegatedAdmission.handleRequest(&exchange, serving, &context)
+    }
+    if !exchange.isAuthorized {
+      try checkTimeout(exchange.info)
+      if let verdict = DashboardRequest.handleRequest(exchange, serving) { return verdict }
+      if let verdict = try HistoryRequest.handleRequest(exchange, serving) { return verdict }
+      if let verdict = try Authorization.authorize(&exchange, serving) { return verdict }
+    }
+    if let verdict = try ExtensionProxy.handleRequest(&exchange, serving, random: &context.random) {
+      return verdict
+    }
+    guard let resource = exchange.info.resource else {
+      if exchange.info.target.path == "/metrics" { return try serveMetrics(exchange) }
+      return try NonResourceHandler.handleRequest(&exchange, serving)
+    }
+    if DeletedPodSearch.serves(resource) {
+      return try DeletedPodSearch.handleRequest(exchange, resource, serving)
+    }
+    if let verdict = try serving.unreadable.handleRequest(exchange, serving) { return verdict }
+    if resource.resource?.kind.isCustom != false,
+      let verdict = try CustomResourceHandler.handleRequest(&exchange, serving, &context)
+    {
+      return verdict
+    }
+    guard let served = resource.resource else {
+      return try ResourceMetrics.handleRequest(exchange, resource, serving)
+    }
+    if served.kind.isNamespaced, resource.namespace.isEmpty, !resource.name.isEmpty {
+      throw .noSuchPath
+    }
+    exchange.warnings = WriteWarnings.deprecationWarnings(served.kind)
+    if let verdict = try UnstoredObjectAdmission.admitRequest(&exchange, serving, &context) {
+      return verdict
+    }
+    defer { UnstoredObjectAdmission.addWarnings(to: &exchange) }
+    if let verdict = try ReviewHandler.handleRequest(&exchange, serving, &context) {
+      return verdict
+    }
+    if resource.plural == "pods",
+      let connection = PodConnectSubresource(rawValue: resource.subresource)
+    {
+      return try connection.handleRequest(exchange, resource, serving)
+    }
+    if resource.subresource == "proxy", ["pods", "services"].contains(resource.plural) {
+      return try ProxyRequest.handleRequest(exchange, resource, serving, random: &context.random)
+    }
+    if resource.subresource == "proxy", resource.plural == "nodes" {
+      return try NodeProxy.handleRequest(exchange, resource, serving)
+    }
+    switch exchange.info.verb {
+    case .get where resource.plural == "pods" && resource.subresource == "log":
+      return try PodLogHandler.handleRequest(exchange, resource, serving)
+    case .get, .list:
+      return resource.plural == "componentstatuses"
+        ? try ComponentStatuses.handleRequest(&exchange, serving)
+        : try ReadHandler.handleRequest(&exchange, serving)
+    case .watch: return try ReadHandler.handleRequest(&exchange, serving)
+    case .create, .update, .patch, .delete, .deletecollection:
+      return served.kind == .customResourceDefinition
+        ? try WriteHandler.handleCRDWrite(&exchange, serving, &context)
+        : try WriteHandler.handleRequest(&exchange, serving, &context)
+    case .post, .put, .head, .options: throw .noSuchPath
+    }
+  }
+
+  /// Rejects an invalid `timeout` parameter. Long-running requests ignore it.
+  private static func checkTimeout(_ info: RequestInfo) throws(APIStatus) {
+    guard let text = info.target["timeout"], !text.isEmpty, Duration(goText: text) == nil,
+      !info.isLongRunning
+    else { return }
+    throw .badRequest(
+      "invalid timeout specified in the request URL - time: invalid duration \(GoStringFormatting.quoted(text))"
+    )
+  }
+
+  /// Serves `/metrics`, which the shell renders.
+  private static func serveMetrics(_ exchange: RequestState) throws(APIStatus) -> HandlerAction {
+    guard exchange.info.verb == .get else { throw .noSuchPath }
+    switch exchange.shellResponse(to: .metrics) {
+    case nil: return .callShell(.metrics)
+    case .metrics(let page):
+      return .respond(
+        APIResponse(.ok, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body: page))
+    case .failed(let text): throw .internalError(text)
+    case .verified, .signed, .usage, .called:
+      preconditionFailure("who asks for figures is told figures")
+    }
+  }
+
+  /// Whether the error is caused by the request itself, so that a newer view cannot change it.
+  static func isIndependentOfView(_ status: APIStatus) -> Bool {
+    switch status.code {
+    case 400, 401, 405, 406, 413, 415: true
+    default: false
+    }
+  }
+}

@@ -1,0 +1,145 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Handles the request-only objects that are never stored: identity reviews, access reviews and
+/// tokens.
+///
+/// A POST returns the object with its status. A denial is never based on a view that is older than
+/// the request.
+enum ReviewHandler {
+  /// Returns nil for any other path.
+  static func handleRequest(
+    _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction? {
+    guard let requested = exchange.info.resource, let review = ReviewType(requested) else {
+      return nil
+    }
+    guard exchange.info.verb == .create else { throw .methodNotAllowed }
+    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    // This comes first, so that no work is done for a response that the client cannot accept.
+    exchange.representation = try ResponseFormat(exchange, of: .document)
+    let options = try WriteOptions(exchange)
+    let reader = RequestBodyDecoder(kind: review.kind, validation: options.fieldValidation)
+    let decoded = try reader.decode(exchange.request)
+    exchange.warnings = decoded.warnings
+    var object = decoded.object
+    switch review {
+    case .selfAccess:
+      return try AccessReviewHandler.handleReview(object, review, of: user, exchange, serving)
+    case .access, .localAccess:
+      return try AccessReviewHandler.handleReview(object, review, of: nil, exchange, serving)
+    case .selfRules: return try RulesReview.handleReview(&object, of: user, exchange, serving)
+    case .selfUser:
+      object["status"] = ["userInfo": user.json]
+      return try respond(object, exchange)
+    case .token: return try TokenReview.handleReview(&object, exchange, serving)
+    case .tokenRequest:
+      return try TokenRequestHandler.handleRequest(.init(object), exchange, serving, &context)
+    }
+  }
+
+  /// Returns the object with status 201, in the format that the client accepts and without a
+  /// resourceVersion.
+  static func respond(_ object: JSONObject, _ exchange: RequestState) throws(APIStatus)
+    -> HandlerAction
+  {
+    guard let representation = exchange.representation else {
+      preconditionFailure("how it is shown is known before it is looked at")
+    }
+    var object = object
+    object.metadata.resourceVersion = ""
+    if case .partial(let version) = representation.form {
+      object = JSONObject([
+        .init(name: "kind", value: "PartialObjectMetadata"),
+        .init(name: "apiVersion", value: .string("meta.k8s.io/\(version)")),
+        .init(name: "metadata", value: object.metadata.value),
+      ])
+    }
+    return .respond(representation.response(.created, document: object))
+  }
+
+  static func invalidReviewError(_ review: ReviewType, _ errors: [FieldError], name: String = "")
+    -> APIStatus
+  {
+    APIStatus(.invalid(review.kind, name: name, errors))
+  }
+}
+
+/// The type of a review request.
+enum ReviewType: Hashable, Sendable {
+  case access
+  case localAccess
+  case selfAccess
+  case selfRules
+  case selfUser
+  case token
+  /// A request for the `serviceaccounts/token` subresource.
+  case tokenRequest
+
+  init?(_ requested: RequestInfo.ResourceRequest) {
+    // Every request passes through here, so this cheap test excludes most of them.
+    guard requested.subresource == "token" || requested.group.hasSuffix("tion.k8s.io") else {
+      return nil
+    }
+    switch (requested.group, requested.version, requested.plural) {
+    case ("authorization.k8s.io", "v1", "subjectaccessreviews"): self = .access
+    case ("authorization.k8s.io", "v1", "localsubjectaccessreviews"): self = .localAccess
+    case ("authorization.k8s.io", "v1", "selfsubjectaccessreviews"): self = .selfAccess
+    case ("authorization.k8s.io", "v1", "selfsubjectrulesreviews"): self = .selfRules
+    case ("authentication.k8s.io", "v1", "selfsubjectreviews"): self = .selfUser
+    case ("authentication.k8s.io", "v1", "tokenreviews"): self = .token
+    case ("", "v1", "serviceaccounts")
+    where requested.subresource == "token" && !requested.namespace.isEmpty:
+      self = .tokenRequest
+      return
+    default: return nil
+    }
+    let isNamespaced = self == .localAccess
+    guard requested.name.isEmpty, requested.namespace.isEmpty != isNamespaced else { return nil }
+  }
+
+  /// The kind in request bodies.
+  var kind: Kind {
+    switch self {
+    case .access: Self.authorizationKind("SubjectAccessReview")
+    case .localAccess: Self.authorizationKind("LocalSubjectAccessReview", isNamespaced: true)
+    case .selfAccess: Self.authorizationKind("SelfSubjectAccessReview")
+    case .selfRules: Self.authorizationKind("SelfSubjectRulesReview")
+    case .selfUser: Self.authenticationKind("SelfSubjectReview")
+    case .token: Self.authenticationKind("TokenReview")
+    case .tokenRequest: Self.authenticationKind("TokenRequest", isNamespaced: true)
+    }
+  }
+
+  private static func authorizationKind(_ name: String, isNamespaced: Bool = false) -> Kind {
+    makeKind("authorization.k8s.io", name, isNamespaced)
+  }
+
+  private static func authenticationKind(_ name: String, isNamespaced: Bool = false) -> Kind {
+    makeKind("authentication.k8s.io", name, isNamespaced)
+  }
+
+  private static func makeKind(_ group: String, _ name: String, _ isNamespaced: Bool) -> Kind {
+    Kind(
+      group: group, version: "v1", name: name, plural: name.lowercased() + "s",
+      isNamespaced: isNamespaced)
+  }
+}
+
+extension UserInfo {
+  /// The user as authentication/v1 UserInfo, without empty fields.
+  var json: JSONValue {
+    var object = JSONObject()
+    if !name.isEmpty { object["username"] = .string(name) }
+    if !uid.isEmpty { object["uid"] = .string(uid) }
+    if !groups.isEmpty { object["groups"] = .strings(groups) }
+    if !extra.isEmpty {
+      object["extra"] = .object(
+        JSONObject(extra.map { .init(name: $0.name, value: .strings($0.values)) }))
+    }
+    return .object(object)
+  }
+}

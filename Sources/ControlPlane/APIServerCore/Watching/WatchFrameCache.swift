@@ -1,0 +1,209 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Protobuf
+import Schemas
+
+/// The type of a watch event.
+enum WatchEventType: UInt8, Hashable, Sendable {
+  case added
+  case modified
+  case deleted
+
+  var text: String {
+    switch self {
+    case .added: "ADDED"
+    case .modified: "MODIFIED"
+    case .deleted: "DELETED"
+    }
+  }
+}
+
+/// The encoding of a watch's frames. Watches with the same format and kind share a style.
+struct WatchEncoding: Hashable, Sendable {
+  let representation: ResponseFormat
+  let kind: Kind
+  /// Kinds of different versions compare equal, so the version is stored separately.
+  private let version: String
+  /// A custom kind's columns and defaults change with the revision of its definition.
+  private let definition: Int64?
+
+  init(_ representation: ResponseFormat, _ kind: Kind) {
+    self.representation = representation
+    self.kind = kind
+    version = kind.apiVersion
+    definition = kind.custom?.definition.object.modRevision
+  }
+
+  var headers: HeaderFields {
+    let type: Bytes =
+      switch representation.encoding {
+      case .json, .yaml: representation.encoding.contentType
+      case .protobuf: "application/vnd.kubernetes.protobuf;stream=watch"
+      }
+    return ["content-type": type, "cache-control": "no-cache, private"]
+  }
+
+  /// Encodes an event. `columns` is true for the first frame of a table watch.
+  func encodeEvent(
+    _ type: WatchEventType, _ state: ObjectState, columns: Bool, now: WallTime
+  ) -> Bytes {
+    var buffer = ByteBuffer(capacity: state.value.count + 160)
+    if representation.encoding == .json { writeEventStart(type.text, &buffer) }
+    switch representation.form {
+    case .full, .partial:
+      representation.write(state, as: kind, .standalone, into: &buffer)
+    case .table:
+      let table = TableDocument(representation, kind)
+      table.writeHead(
+        into: &buffer, ListMetadata(revision: state.revision), columns: columns)
+      table.writeRow(state, now: now, into: &buffer)
+      table.writeTail(into: &buffer)
+    }
+    switch representation.encoding {
+    case .json, .yaml:
+      buffer.write("}\n")
+      return buffer.take()
+    case .protobuf:
+      if let object = ResponseFormat.encodeProtobuf(buffer.take()) {
+        return Self.encodeProtobufFrame(type.text, object)
+      }
+      return encodeError(
+        .internalError("\(state.key.kind.plural) \"\(state.key.name)\" is malformed"))
+    }
+  }
+
+  /// Encodes a bookmark: all events up to `revision` have been sent. `marksInitialEnd` also marks
+  /// the end of the initial events.
+  func encodeBookmark(at revision: Int64, marksInitialEnd: Bool, columns: Bool) -> Bytes {
+    var metadata = MetaV1.ObjectMeta { $0.resourceVersion = String(revision) }
+    if marksInitialEnd { metadata.annotations["k8s.io/initial-events-end"] = "true" }
+    var object = AnyKind.Object.empty
+    switch representation.form {
+    case .full:
+      (object.kind, object.apiVersion, object.metadata) = (kind.name, kind.apiVersion, metadata)
+    case .partial(let version):
+      (object.kind, object.apiVersion) = ("PartialObjectMetadata", "meta.k8s.io/\(version)")
+      object.metadata = metadata
+    case .table(let version):
+      (object.kind, object.apiVersion) = ("Table", "meta.k8s.io/\(version)")
+      object.metadata.resourceVersion = String(revision)
+      let definitions = TableDocument(representation, kind).columns
+      object.json["columnDefinitions"] = columns ? definitions : .null
+      // Clients look for the bookmark's annotation in the object of the table's only row, so the
+      // table needs one row with empty cells.
+      let cells = (definitions.array ?? []).map {
+        $0["type"] == "integer" ? JSONValue.number(Int64(0)) : ""
+      }
+      var row: JSONObject = JSONObject([.init(name: "cells", value: .array(cells))])
+      let includesFullObject = representation.rowObject == .full
+      if representation.rowObject != .none {
+        row["object"] = [
+          "kind": includesFullObject ? .string(kind.name) : "PartialObjectMetadata",
+          "apiVersion": .string(includesFullObject ? kind.apiVersion : "meta.k8s.io/\(version)"),
+          "metadata": metadata.value,
+        ]
+      }
+      object.json["rows"] = [.object(row)]
+    }
+    return encodeFrame("BOOKMARK", object.value)
+  }
+
+  func encodeError(_ status: APIStatus) -> Bytes { encodeFrame("ERROR", status.json) }
+
+  private func encodeFrame(_ type: String, _ object: JSONValue) -> Bytes {
+    var buffer = ByteBuffer()
+    switch representation.encoding {
+    case .json, .yaml:
+      writeEventStart(type, &buffer)
+      object.write(into: &buffer)
+      buffer.write("}\n")
+      return buffer.take()
+    case .protobuf:
+      object.write(into: &buffer)
+      guard let object = ResponseFormat.encodeProtobuf(buffer.take()) else {
+        preconditionFailure("what is written here has a protobuf form")
+      }
+      return Self.encodeProtobufFrame(type, object)
+    }
+  }
+
+  private func writeEventStart(_ type: String, _ buffer: inout ByteBuffer) {
+    buffer.write("{\"type\":\"\(type)\",\"object\":")
+  }
+
+  /// Encodes a length-prefixed meta/v1 WatchEvent. The object is a RawExtension with an envelope.
+  private static func encodeProtobufFrame(_ type: String, _ object: Bytes) -> Bytes {
+    var raw = ByteBuffer()
+    raw.write(bytes: object, field: 1)
+    var event = ByteBuffer()
+    event.write(string: type, field: 1)
+    event.write(bytes: raw.take(), field: 2)
+    var buffer = ByteBuffer(capacity: event.count + 4)
+    buffer.write(bigEndian: UInt32(event.count))
+    buffer.write(event.take())
+    return buffer.take()
+  }
+}
+
+/// Caches the frames of recent changes, so that each is encoded once for all watches with the same
+/// style.
+struct WatchFrameCache: Sendable {
+  private struct Key: Hashable {
+    let number: Int
+    let style: Int
+    let type: WatchEventType
+    let columns: Bool
+  }
+
+  private static let countMax = 4096
+  private static let bytesMax = 1 << 20
+
+  /// Each style with the number of watches that use it.
+  private var styles: [Int: (style: WatchEncoding, users: Int)] = [:]
+  private var nextStyleID = 0
+  private var styleIDs: [WatchEncoding: Int] = [:]
+  private var frames: [Key: Bytes] = [:]
+  private var bytes = 0
+
+  /// Returns an ID for the style, which is valid until `releaseStyle`.
+  mutating func styleID(of style: WatchEncoding) -> Int {
+    let styleID = styleIDs[style] ?? nextStyleID
+    if styleID == nextStyleID { nextStyleID += 1 }
+    styleIDs[style] = styleID
+    styles[styleID, default: (style, 0)].users += 1
+    return styleID
+  }
+
+  /// Removes a style when its last watch ends, because it retains a custom kind's definition.
+  mutating func releaseStyle(_ styleID: Int) {
+    styles[styleID]?.users -= 1
+    guard let (style, users) = styles[styleID], users == 0 else { return }
+    styles[styleID] = nil
+    styleIDs[style] = nil
+  }
+
+  subscript(styleID: Int) -> WatchEncoding {
+    guard let style = styles[styleID]?.style else { preconditionFailure("a watch holds its style") }
+    return style
+  }
+
+  /// Returns the frame of the change with this number. `state` is the version of the object to
+  /// send.
+  mutating func frame(
+    _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectState, style: Int,
+    columns: Bool, now: WallTime
+  ) -> Bytes {
+    let key = Key(number: number, style: style, type: type, columns: columns)
+    if let frame = frames[key] { return frame }
+    let frame = self[style].encodeEvent(type, state(), columns: columns, now: now)
+    if frames.count >= Self.countMax || bytes + frame.count > Self.bytesMax {
+      frames.removeAll(keepingCapacity: true)
+      bytes = 0
+    }
+    frames[key] = frame
+    bytes += frame.count
+    return frame
+  }
+}

@@ -1,0 +1,29 @@
+public import JSON
+public import Objects
+public import ReconcilerKit
+
+/// The quota calculations that the quota reconciler uses.
+public enum QuotaStatusCalculator {
+  /// Returns the quota with its current usage in the status, or nil if the status is up to date.
+  /// The view must contain every counted kind, up to the quota's revision.
+  public static func withRecalculatedUsage(_ quota: StoredObject, in view: ClusterView)
+    -> JSONObject?
+  {
+    let parsed = Quota(quota)
+    let used = parsed.usage(in: view)
+    if parsed.isStatusCurrent(used) { return nil }
+    var json = quota.json
+    json.editMember("status") { status in
+      status["hard"] = parsed.hard.list.value
+      status["used"] = used.list.value
+    }
+    return json
+  }
+
+  /// Whether objects of the kind can use a resource that the quota limits.
+  public static func appliesToKind(_ quota: StoredObject, _ kind: Kind) -> Bool {
+    !Quota(quota).limitedResources(of: kind).isEmpty
+  }
+
+  public static func isCounted(_ kind: Kind) -> Bool { QuotaUsage.isCounted(kind) }
+}

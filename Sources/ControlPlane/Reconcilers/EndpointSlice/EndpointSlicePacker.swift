@@ -1,0 +1,189 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// Packs the desired endpoints of one address family into slices with few writes: it fills slices
+/// that must change anyway, then one with spare capacity, and then creates new ones (KEP-752;
+/// k8s.io/endpointslice reconciler).
+struct EndpointSlicePacker {
+  /// kube-controller-manager's `--max-endpoints-per-slice`.
+  static let endpointsMax = 100
+
+  /// The Service or the Endpoints to which the slices belong.
+  struct SliceOwner {
+    let object: StoredObject
+    let key: ObjectKey
+    /// The labels that the slices inherit.
+    let labels: StringMap
+    /// The value of the managed-by label, which identifies the slices' reconciler.
+    let manager: String
+    /// The group of each pod by uid, for a Service with `TrafficWeights`.
+    var groups: [String: String] = [:]
+  }
+
+  typealias Endpoint = DiscoveryV1.Endpoint
+
+  private let owner: SliceOwner
+  private let family: String
+  private let slices: [StoredObject]
+  private let desired: [EndpointPorts: [Endpoint]]
+
+  init(
+    _ owner: SliceOwner, family: String, slices: [StoredObject],
+    desired: [EndpointPorts: [Endpoint]]
+  ) {
+    self.owner = owner
+    self.family = family
+    self.slices = slices
+    self.desired = desired
+  }
+
+  private struct SliceDraft {
+    let old: StoredObject
+    var endpoints: [Endpoint]
+    /// Whether the endpoints change, not only the metadata.
+    var isChanged: Bool
+  }
+
+  /// Returns independent steps, each of which writes one slice.
+  func sliceWriteSteps(random: inout PRNG) -> [Step] {
+    var groups: [EndpointPorts: [StoredObject]] = [:]
+    for slice in slices {
+      groups[Self.ports(of: slice), default: []].append(slice)
+    }
+    var sets = Set(desired.keys).union(groups.keys).sorted()
+    // A Service always has at least one slice, even an empty one, so that clients that watch slices
+    // see it.
+    if sets.isEmpty { sets = [EndpointPorts([])] }
+    var steps: [Step] = []
+    var emptied: [StoredObject] = []
+    var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
+    var needsPlaceholder = desired.isEmpty
+    for ports in sets {
+      var drafts = self.makeDrafts(groups[ports] ?? [], desired[ports] ?? [])
+      let added = addMissingEndpoints(&drafts, with: desired[ports] ?? [])
+      for draft in drafts {
+        let isPlaceholder = needsPlaceholder && draft.endpoints.isEmpty
+        if draft.endpoints.isEmpty, !isPlaceholder {
+          emptied.append(draft.old)
+          continue
+        }
+        needsPlaceholder = false
+        if let step = updateStep(draft) { steps.append(step) }
+      }
+      unplaced += added.map { ($0, ports) }
+      if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
+    }
+    // Emptied slices are reused. Between a deletion and a creation, a Service that gains a port
+    // would reject connections on all ports.
+    for (endpoints, ports) in unplaced {
+      let refilling = emptied.popLast().map { replaceEndpointsStep($0, with: endpoints, ports) }
+      steps.append(refilling ?? createStep(endpoints, ports, &random))
+    }
+    return steps + emptied.map { Step([.delete($0, DeleteOptions())]) }
+  }
+
+  private static func ports(of slice: StoredObject) -> EndpointPorts {
+    EndpointPorts(DiscoveryV1.EndpointSlice(slice).ports.compactMap(EndpointPort.init))
+  }
+
+  /// Identifies an endpoint. Host-network pods share an address, and a manually created endpoint
+  /// may have no pod.
+  private static func identity(of endpoint: Endpoint) -> [String?] {
+    [endpoint.targetRef?.uid, endpoint.addresses.first]
+  }
+
+  /// Returns each slice with only its still desired endpoints, in their updated form.
+  private func makeDrafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceDraft] {
+    var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
+    return slices.map { slice in
+      let current = DiscoveryV1.EndpointSlice(slice).endpoints
+      let retained = current.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
+      return SliceDraft(old: slice, endpoints: retained, isChanged: retained != current)
+    }
+  }
+
+  /// Adds the missing endpoints to the drafts, and returns the groups that need new slices.
+  private func addMissingEndpoints(_ drafts: inout [SliceDraft], with desired: [Endpoint])
+    -> [[Endpoint]]
+  {
+    let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
+    var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
+    for index in drafts.indices where drafts[index].isChanged && !rest.isEmpty {
+      let capacity = max(Self.endpointsMax - drafts[index].endpoints.count, 0)
+      drafts[index].endpoints += rest.prefix(capacity)
+      rest = rest.dropFirst(capacity)
+    }
+    var added: [[Endpoint]] = []
+    while rest.count >= Self.endpointsMax {
+      added.append(Array(rest.prefix(Self.endpointsMax)))
+      rest = rest.dropFirst(Self.endpointsMax)
+    }
+    guard !rest.isEmpty else { return added }
+    // Use the fullest slice that fits all remaining endpoints, to keep the number of slices low.
+    let fitting = drafts.indices.filter {
+      drafts[$0].endpoints.count + rest.count <= Self.endpointsMax
+    }
+    if let index = fitting.max(by: { drafts[$0].endpoints.count < drafts[$1].endpoints.count }) {
+      drafts[index].endpoints += rest
+      drafts[index].isChanged = true
+    } else {
+      added.append(Array(rest))
+    }
+    return added
+  }
+
+  // MARK: - Writes
+
+  private func updateStep(_ draft: SliceDraft) -> Step? {
+    var slice = DiscoveryV1.EndpointSlice(draft.old)
+    if draft.isChanged { slice.endpoints = draft.endpoints }
+    let json = addingMetadata(slice)
+    guard !draft.old.isEquivalent(to: json) else { return nil }
+    return Step([.update(from: draft.old, to: json)], guards: [.exists(owner.object)])
+  }
+
+  private func replaceEndpointsStep(
+    _ slice: StoredObject, with endpoints: [Endpoint], _ ports: EndpointPorts
+  ) -> Step {
+    var updated = DiscoveryV1.EndpointSlice(slice)
+    (updated.endpoints, updated.ports) = (endpoints, ports.ports.map(\.view))
+    return Step(
+      [.update(from: slice, to: addingMetadata(updated))], guards: [.exists(owner.object)])
+  }
+
+  private func createStep(
+    _ endpoints: [Endpoint], _ ports: EndpointPorts, _ random: inout PRNG
+  ) -> Step {
+    let base = "\(owner.key.name)-"
+    var slice = DiscoveryV1.EndpointSlice.empty
+    slice.metadata.name = ObjectNames.generateName(base, &random)
+    slice.metadata.generateName = base
+    slice.metadata.namespace = owner.key.namespace
+    (slice.addressType, slice.endpoints, slice.ports) = (family, endpoints, ports.ports.map(\.view))
+    return Step([.create(.endpointSlice, addingMetadata(slice))], guards: [.exists(owner.object)])
+  }
+
+  private func addingMetadata(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
+    var slice = slice
+    var labels = owner.labels
+    labels[EndpointSliceReconciler.managerLabel] = owner.manager
+    labels[EndpointSliceReconciler.serviceLabel] = owner.key.name
+    let reference = OwnerReference.controller(owner.object, owner.key)
+    if slice.metadata.ownerReferences.map(OwnerReference.init) != [reference] {
+      slice.json = slice.json.addingReference(owner: reference)
+    }
+    if slice.metadata.labels != labels { slice.metadata.labels = labels }
+    let groups = trafficGroupsAnnotation(in: slice)
+    slice.metadata.annotations[EndpointsRecord.groupsAnnotation] = groups
+    return slice.json
+  }
+
+  private func trafficGroupsAnnotation(in slice: DiscoveryV1.EndpointSlice) -> String? {
+    guard !owner.groups.isEmpty else { return nil }
+    return slice.endpoints.map { owner.groups[$0.targetRef?.uid ?? ""] ?? "" }.joined(
+      separator: ",")
+  }
+}

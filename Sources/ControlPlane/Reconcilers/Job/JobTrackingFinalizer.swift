@@ -1,0 +1,53 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Manages the finalizer that retains a pod until its Job has counted it, and removes it from
+/// orphans: pods that no Job will count.
+enum JobTrackingFinalizer {
+  static func isTracked(_ pod: StoredObject) -> Bool {
+    pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
+  }
+
+  static func settingTracked(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
+    var pod = pod
+    let others = pod.metadata.finalizers.filter { $0 != ObjectIndexFields.jobFinalizer }
+    pod.metadata.finalizers = others + (isTracked ? [ObjectIndexFields.jobFinalizer] : [])
+    return pod
+  }
+
+  static func finalizerUpdateStep(setting isTracked: Bool, of pod: StoredObject, guards: [Guard])
+    -> Step
+  {
+    Step(
+      [.update(from: pod, to: settingTracked(isTracked, in: CoreV1.Pod(pod)).json)], guards: guards)
+  }
+
+  static func hasStoppedCountingPods(_ job: StoredObject) -> Bool {
+    job.meta.isBeingDeleted || JobCompletion(job) != nil
+  }
+
+  /// Returns whether a pod has the finalizer although its Job is deleted, finished or no longer its
+  /// owner.
+  static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
+    guard isTracked(pod) else { return false }
+    if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
+      return hasStoppedCountingPods(job) && !JobSpec.isManagedElsewhere(job)
+    }
+    // Operators for other kinds of batch workloads use the same finalizer, so a pod whose
+    // controller is not of a built-in kind is not an orphan.
+    guard let owner = pod.meta.controller else { return true }
+    return Kind.storedKind(apiVersion: owner.apiVersion, name: owner.kind) != nil
+  }
+
+  /// Removes the finalizer from an orphan. The step compares the Job's key, because the view may
+  /// not have the Job yet.
+  static func removeFinalizerStep(orphan pod: StoredObject, in view: ClusterView) -> Step {
+    var guards: [Guard] = []
+    if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {
+      let key = StoreKey.object(ObjectKey(.job, namespace: own.namespace, name: owner.name))
+      guards = [view[key].map(Guard.exists) ?? .absent(key)]
+    }
+    return finalizerUpdateStep(setting: false, of: pod, guards: guards)
+  }
+}

@@ -1,0 +1,68 @@
+import Registry
+import Base
+import NetworkModel
+public import Objects
+public import ReconcilerKit
+
+/// Maintains one record under `/network/` for each Service, EndpointSlice and Node.
+///
+/// Nodes may not read these objects, and need only a few of their fields. A record has just those
+/// fields, so other changes cause no write and wake no proxy.
+public struct NetworkRecordReconciler: Reconciler {
+  public let name = "network"
+  public let electsLeader = true
+  public let collections: [KeyCollection]
+
+  /// `kinds` lists the kinds that can exist in the cluster.
+  public init(kinds: [Kind] = Kind.all) {
+    collections =
+      .collections([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [
+        .network
+      ]
+  }
+
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
+    if case .record(let key) = (new ?? old)?.key { return [.key(.record(key))] }
+    if (new ?? old)?.objectKey?.kind == .serviceCIDR {
+      return view.objects(.node).map { .key(.record(.node($0.meta.name))) }
+    }
+    let before = old.flatMap(Self.networkRecord)
+    let after = new.flatMap(Self.networkRecord)
+    guard before != after else { return [] }
+    // The two keys differ if a slice was moved to another Service.
+    return [after, before].compactMap { $0.map { .key(.record($0.key)) } }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
+    -> ReconcilePlan
+  {
+    guard case .key(.record(let key)) = key else { return .nothing }
+    let existing = view[.record(key)]
+    var desired = view[Self.sourceObjectKey(of: key)].flatMap(Self.networkRecord)
+    if case .node(let name, var record?)? = desired {
+      record.serviceRanges = ServiceRanges.additionalRanges(in: view, includingDeleted: true)
+      desired = .node(name, record)
+    }
+    guard let desired, desired.key == key, let value = desired.value else {
+      return existing.map { ReconcilePlan([Step([.remove($0)])]) } ?? .nothing
+    }
+    guard value != existing?.value else { return .nothing }
+    return ReconcilePlan([Step([.putRecord(key, value, from: existing)])])
+  }
+
+  private static func networkRecord(of object: StoredObject) -> NetworkChange? {
+    object.objectKey.flatMap { NetworkChange(kind: $0.kind.name, object: object.json) }
+  }
+
+  private static func sourceObjectKey(of key: NetworkKey) -> ObjectKey {
+    switch key {
+    case .service(let service):
+      ObjectKey(.service, namespace: service.namespace, name: service.name)
+    case .endpoints(let service, let slice):
+      ObjectKey(.endpointSlice, namespace: service.namespace, name: slice)
+    case .node(let name): ObjectKey(.node, name: name)
+    }
+  }
+}

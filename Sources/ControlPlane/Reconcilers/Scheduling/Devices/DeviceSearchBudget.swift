@@ -1,0 +1,66 @@
+import Base
+
+/// The cost limit for finding one pod's devices, in CEL cost units.
+///
+/// Each node adds an allowance that is enough for ordinary claims. Any cost beyond that comes from
+/// a reserve shared by all nodes. Using the reserve delays the namespace's next pods
+/// (`DeviceSearchBackoff`).
+final class DeviceSearchBudget {
+  private var allowance = 0
+  private(set) var usedReserve = 0
+
+  /// The size of the shared reserve. It takes about half a second to use, and equals Kubernetes'
+  /// cost limit for one selector.
+  private static let reserve = 1_000_000
+  private static let allowancePerPod = 20_000
+  private static let allowancePerNode = 1000
+  private static let allowancePerDevice = 200
+
+  static let message = "the selectors and constraints of the claims are too expensive to evaluate"
+
+  init() { allowance = Self.allowancePerPod }
+
+  var remaining: Int { allowance + Self.reserve - usedReserve }
+
+  func addNodeAllowance(deviceCount: Int) {
+    allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
+  }
+
+  /// Returns false if the cost exceeds the remaining budget.
+  func trySpend(_ cost: Int) -> Bool {
+    let (isAffordable, excess) = (cost <= remaining, max(0, cost - allowance))
+    allowance -= cost - excess
+    usedReserve = min(Self.reserve, usedReserve + excess)
+    return isAffordable
+  }
+}
+
+/// Delays the pods with ResourceClaims in a namespace whose device searches have used the reserve
+/// of `DeviceSearchBudget`, so that those searches take at most about a tenth of the scheduler's
+/// time.
+struct DeviceSearchBackoff {
+  /// For each namespace, the wall time in milliseconds until which it has used up its share of the
+  /// scheduler's time.
+  private var usedUntil: [String: Int64] = [:]
+
+  private static let costPerMillisecond: Int64 = 200
+  private static let burstMilliseconds: Int64 = 1000
+  /// The maximum delay. A longer one means that the clock was set back, and is ignored.
+  private static let delayMillisecondsMax: Int64 = 600_000
+
+  mutating func charge(_ cost: Int, to namespace: String, now: WallTime) {
+    guard cost > 0 else { return }
+    usedUntil = usedUntil.filter {
+      (1...Self.delayMillisecondsMax).contains($0.value - now.milliseconds)
+    }
+    usedUntil[namespace, default: now.milliseconds] += Int64(cost) / Self.costPerMillisecond
+  }
+
+  func remainingDelay(of namespace: String, now: WallTime) -> Duration? {
+    let remaining = (usedUntil[namespace] ?? 0) - now.milliseconds
+    guard remaining > Self.burstMilliseconds, remaining <= Self.delayMillisecondsMax else {
+      return nil
+    }
+    return .milliseconds(remaining - Self.burstMilliseconds)
+  }
+}

@@ -1,0 +1,156 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Decides the next write for one claim.
+struct ClaimBindingPlanner {
+  let claim: VolumeClaim
+  let view: ClusterView
+  let context: PlanContext
+
+  var plan: ReconcilePlan {
+    // All volumes and classes that existed before the claim must be in the view.
+    let createRevision = claim.object.createRevision
+    guard view.syncedRevision >= createRevision else { return .waiting(for: createRevision) }
+    guard !claim.volumeName.isEmpty else { return planVolumeSearch() }
+    guard let volume = PersistentVolume(view[claim.volumeKey]) else {
+      return planLostStatus(
+        "ClaimLost", "Bound claim has lost its PersistentVolume. Data on the volume is lost!")
+    }
+    if volume.isReserved(for: claim) { return planBinding(to: volume) }
+    if volume.isFree {
+      guard !claim.wasBound, let mismatch = volume.mismatchMessage(with: claim) else {
+        return planBinding(to: volume)
+      }
+      return planWarningEvent(
+        "VolumeMismatch", "Cannot bind to requested volume \"\(volume.name)\": \(mismatch)")
+    }
+    guard claim.wasBound else {
+      return planWarningEvent(
+        "FailedBinding", "volume \"\(volume.name)\" already bound to a different claim.")
+    }
+    return planLostStatus(
+      "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly")
+  }
+
+  // MARK: - Without a volume
+
+  private func planVolumeSearch() -> ReconcilePlan {
+    guard !claim.wasBound else {
+      return planLostStatus(
+        "ClaimLost",
+        "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!")
+    }
+    guard !claim.meta.isBeingDeleted else { return .nothing }
+    if let reserved = claim.reservedVolume(in: view) { return planBinding(to: reserved) }
+    if canBindFreeVolumes, let best = bestFit { return planBinding(to: best) }
+    return PendingClaimPlanner(claim: claim, view: view).plan
+  }
+
+  /// Returns whether this unbound claim's plan would bind it, now that this volume is free.
+  func isBindable(given volume: PersistentVolume) -> Bool {
+    !claim.wasBound && !claim.meta.isBeingDeleted && canBindFreeVolumes
+      && !claim.matchingVolumes(among: [volume]).isEmpty
+  }
+
+  /// Whether the binder may choose a volume. For WaitForFirstConsumer the scheduler chooses, unless
+  /// provisioning was rejected.
+  private var canBindFreeVolumes: Bool {
+    claim.storageClass(in: view)?.waitsForConsumer != true
+      || claim.selectedNode != nil && !LocalVolumeRequest.isInProgress(for: claim, in: view)
+  }
+
+  /// The best matching volume. Ties are broken by a hash of the claim's key, so that concurrent
+  /// claims do not all choose the same volume.
+  private var bestFit: PersistentVolume? {
+    let hash = Int(CRC32C.checksum(claim.object.keyBytes))
+    if let exact = exactlyMatchingVolume(startingAt: hash) { return exact }
+    let matches = claim.matchingVolumes(among: candidates)
+    guard let first = matches.first else { return nil }
+    let tiedCount = matches.count { $0.fitRank == first.fitRank }
+    return matches[hash % tiedCount]
+  }
+
+  /// Returns a volume that offers exactly what the claim requests, if a short search finds one. No
+  /// volume can fit better, so the others need not be compared.
+  private func exactlyMatchingVolume(startingAt offset: Int) -> PersistentVolume? {
+    if context.plantedBug.is(.volumeBoundTwice) { return nil }
+    let exactRank = (Set(claim.accessModes).count, claim.request)
+    return view.sampleMembers(32, of: .freeVolumes, startingAt: offset).lazy
+      .compactMap(PersistentVolume.init)
+      .first { $0.fitRank == exactRank && !claim.matchingVolumes(among: [$0]).isEmpty }
+  }
+
+  private var candidates: [PersistentVolume] {
+    if context.plantedBug.is(.volumeBoundTwice) {
+      return view.objects(.persistentVolume).compactMap(PersistentVolume.init)
+    }
+    return PersistentVolume.unreservedVolumes(in: view)
+  }
+
+  // MARK: - With a volume
+
+  private func planBinding(to volume: PersistentVolume) -> ReconcilePlan {
+    let references = [volume.reserveIntent(for: claim), bindClaimIntent(volume)].compactMap(\.self)
+    let phases = [
+      volume.phaseUpdateIntent(to: "Bound", at: context.now), statusUpdateIntent(with: volume),
+    ]
+    let intents = references.isEmpty ? phases.compactMap(\.self) : references
+    guard intents.isEmpty else {
+      return ReconcilePlan([
+        Step(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])
+      ])
+    }
+    guard claim.needsExpansion, volume.provisioner != LocalProvisioner.identity else {
+      return .nothing
+    }
+    let event = PlannedEvent(
+      regarding: claim.object, reason: "ExternalExpanding",
+      message: "waiting for an external controller to expand this PVC")
+    return .recording([event], in: view)
+  }
+
+  private func bindClaimIntent(_ volume: PersistentVolume) -> WriteIntent? {
+    guard !claim.wasBound else { return nil }
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    updated.metadata.annotations[VolumeClaim.completedAnnotation] = "yes"
+    if claim.volumeName.isEmpty {
+      updated.metadata.annotations[PersistentVolume.boundByControllerAnnotation] = "yes"
+      updated.spec.volumeName = volume.name
+    }
+    return .update(from: claim.object, to: updated.json)
+  }
+
+  /// Returns the status update. The capacity is copied only once, and is later updated by the
+  /// resizer.
+  private func statusUpdateIntent(with volume: PersistentVolume) -> WriteIntent? {
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    updated.status.phase = "Bound"
+    updated.status.accessModes = volume.spec.accessModes
+    if claim.phase != "Bound" {
+      updated.status.capacity = volume.spec.capacity
+      updated.status.currentVolumeAttributesClassName = volume.spec.volumeAttributesClassName
+    }
+    return updated.status == claim.status
+      ? nil : .updateStatus(from: claim.object, to: updated.json)
+  }
+
+  private func planLostStatus(_ reason: String, _ message: String) -> ReconcilePlan {
+    guard claim.wasBound, claim.phase != "Lost" else { return .nothing }
+    var updated = CoreV1.PersistentVolumeClaim(claim.object)
+    (updated.status.phase, updated.status.accessModes, updated.status.capacity) = (
+      "Lost", [], .empty
+    )
+    return ReconcilePlan([
+      Step(
+        [.updateStatus(from: claim.object, to: updated.json)],
+        guards: claim.volumeName.isEmpty ? [] : [.unchangedOrAbsent(claim.volumeKey, in: view)],
+        event: .warning(claim.object, reason, message))
+    ])
+  }
+
+  private func planWarningEvent(_ reason: String, _ message: String) -> ReconcilePlan {
+    .recording([.warning(claim.object, reason, message)], in: view)
+  }
+}

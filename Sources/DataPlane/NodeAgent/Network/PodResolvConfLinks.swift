@@ -1,0 +1,48 @@
+public import Base
+import Linux
+public import NodeAgentCore
+
+/// A directory in which each pod's address is a link to the pod's resolv.conf. The node's DNS
+/// server reads a client's search list from it. The links are hard links, because that server
+/// cannot enter the pods' directories. The target of the symbolic link `ADDRESS.pod` names the pod.
+public struct PodResolvConfLinks: Sendable {
+  public let path: String
+
+  public init(nodeDirectory: String) {
+    path = nodeDirectory + "/resolvers"
+  }
+
+  public func pod(at address: IPAddress) -> PodIdentity? {
+    let fields = (try? Files.linkTarget("\(path)/\(address).pod"))?.split(byte: " ") ?? []
+    guard fields.count == 3 else { return nil }
+    return PodIdentity(
+      namespace: String(fields[0]), name: String(fields[1]), uid: String(fields[2]))
+  }
+
+  func addLinks(_ sandbox: PodSandbox, of pod: PodIdentity, addresses: [String]) throws(HostFailure)
+  {
+    try removeLinks(addresses: addresses)
+    for link in linkPaths(addresses) {
+      try withHostFailure(to: "create \(link)") { () throws(Errno) in
+        try Files.makeDirectories(path)
+        try Files.makeSymbolicLink(link + ".pod", to: "\(pod.namespace) \(pod.name) \(pod.uid)")
+        do throws(Errno) {
+          try Files.makeHardLink(link, to: sandbox.resolverPath)
+        } catch .crossesDevices, .notFound {
+          // The link is optional: without the search list, the pod's lookups only take more
+          // queries.
+        }
+      }
+    }
+  }
+
+  func removeLinks(addresses: [String]) throws(HostFailure) {
+    for link in linkPaths(addresses).flatMap({ [$0, $0 + ".pod"] }) {
+      try SmallStateFile.remove(at: link)
+    }
+  }
+
+  private func linkPaths(_ addresses: [String]) -> [String] {
+    addresses.compactMap { IPv4Address($0) }.map { "\(path)/\($0)" }
+  }
+}

@@ -1,0 +1,216 @@
+import Base
+import HTTP
+import Linux
+import NodeAgentCore
+import Objects
+
+/// Mounts and unmounts NFS and CSI volumes. Every call blocks, and can be interrupted and repeated.
+///
+///     NodeStageVolume --> NodePublishVolume --> NodeUnpublishVolume --> NodeUnstageVolume
+///     for the first pod   for each pod          at the pod's teardown   on a `release` request
+///
+/// The mount points are in the kubelet's directory. A pod's directory has only links to them, so
+/// removing it cannot delete a volume's files.
+final class ExternalVolumeMounter: Sendable {
+  private let node: NodeDirectory
+  private let kubelet: KubeletDirectory
+  private let services: BlockingCSIAccess
+  /// The states by attachment name. CSI allows one call at a time for a volume, so each has a lock.
+  private let states = Guarded([String: Guarded<MountState>]())
+
+  private struct MountState {
+    var isStaged = false
+    /// The requests of the published volumes, by mount point.
+    var published: [String: MountRequest] = [:]
+  }
+
+  init(_ node: NodeDirectory, kubelet: KubeletDirectory, services: BlockingCSIAccess) {
+    (self.node, self.kubelet, self.services) = (node, kubelet, services)
+  }
+
+  private func withState<Value: Sendable>(
+    of attachment: String?, _ body: (inout MountState) throws(HostFailure) -> Value
+  ) throws(HostFailure) -> Value {
+    let state = states.withLock { states -> Guarded<MountState> in
+      let state = attachment.flatMap { states[$0] } ?? Guarded(MountState())
+      if let attachment { states[attachment] = state }
+      return state
+    }
+    return try state.withLock(body)
+  }
+
+  // MARK: - Mounting
+
+  func mount(_ request: MountRequest) throws(HostFailure) {
+    let pod = PodDirectory("\(node.podsPath)/\(request.podUID)")
+    var target = HostPath(
+      kubelet.translateToHostPath(request.target), request.isBlock ? .blockDevice : .directory)
+    try kubelet.makeSharedMount()
+    let record = { () throws(HostFailure) in
+      let record = MountRecord(path: request.target, of: request.csi)
+      try MountRecords(of: pod).write(record, as: request.volumes.first ?? "")
+    }
+    switch request.source {
+    case .nfs(let export):
+      try NFSMount.checkHostSupport()
+      try record()
+      try NFSMount(path: target.path)
+        .mount(export, options: request.options, isReadOnly: request.isReadOnly)
+    case .csi(let volume):
+      // Look up the driver before writing the record, so that a pod whose driver is missing can be
+      // deleted.
+      let driver = try services.driver(of: volume.id)
+      try withState(of: volume.attachment) { state throws(HostFailure) in
+        if !state.isStaged { try stage(volume, request, by: driver) }
+        state.isStaged = true
+        try publish(volume, request, by: driver, recording: record)
+        state.published[request.target] = request
+      }
+      if volume.allowsGroupChange, !driver.has(.mountGroup), !request.isReadOnly, !request.isBlock {
+        target.groupChange = request.groupChange
+      }
+    }
+    try VolumeDirectories(pod).linkVolumes(request.volumes, to: target, group: request.group)
+  }
+
+  private func stage(_ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver)
+    throws(HostFailure)
+  {
+    guard let path = driver.stagingPath(of: volume, request), let name = volume.attachment else {
+      return
+    }
+    let call = driver.stageCall(
+      volume, request, secrets: try services.fetchSecretData(volume.stageSecret))
+    try MountRecords(of: node).write(MountRecord(path: path, of: volume), as: name)
+    try makeDirectory(path)
+    try services.client.send(call, to: driver.socket)
+  }
+
+  private func publish(
+    _ volume: CSIVolume, _ request: MountRequest, by driver: CSIDriver,
+    recording record: () throws(HostFailure) -> Void
+  ) throws(HostFailure) {
+    let call = driver.publishCall(
+      volume, request, secrets: try services.fetchSecretData(volume.publishSecret),
+      tokens: try services.fetchTokens(volume.tokens))
+    try record()
+    // The driver creates the mount point itself.
+    try makeDirectory(Files.directory(of: request.target))
+    try services.client.send(call, to: driver.socket)
+  }
+
+  private func makeDirectory(_ name: String) throws(HostFailure) {
+    let path = kubelet.translateToHostPath(name)
+    try withHostFailure(to: "create \(path)") { () throws(Errno) in
+      try Files.makeDirectories(path, mode: 0o750)
+    }
+  }
+
+  func measureVolume(_ request: MountRequest) -> VolumeStats? {
+    guard let volume = request.csi else {
+      return VolumeStats.read(at: kubelet.translateToHostPath(request.target))
+    }
+    // A driver that is restarting has no statistics until the next measurement.
+    guard let driver = try? services.driver(of: volume.id), driver.has(.statistics) else {
+      return nil
+    }
+    return try? VolumeStats(
+      services.client.send(driver.volumeStatsCall(of: volume, request), to: driver.socket))
+  }
+
+  // MARK: - Unmounting
+
+  func unmountVolumes(_ pod: PodDirectory) throws(HostFailure) {
+    let records = MountRecords(of: pod)
+    var failure: HostFailure?
+    for (name, record) in try records.readAll() {
+      do throws(HostFailure) {
+        try withState(of: record.attachment) { state throws(HostFailure) in
+          state.published[record.path] = nil
+          try undoMount(record, by: CSIDriver.unpublishCall)
+          try records.remove(name)
+        }
+      } catch {
+        failure = HostFailure(
+          "UnmountVolume.TearDown failed for volume \"\(name)\" : \(error.message)")
+      }
+    }
+    if let failure { throw failure }
+  }
+
+  private func undoMount(_ record: MountRecord, by call: (String, String) -> PluginCall)
+    throws(HostFailure)
+  {
+    if let volume = record.volume {
+      // The volume may have been deleted after a forced detach.
+      try services.client.send(
+        call(volume.handle, record.path), to: services.driver(of: volume).socket,
+        tolerating: .notFound)
+    } else {
+      try NFSMount(path: kubelet.translateToHostPath(record.path)).unmount()
+    }
+    try kubelet.removeMountPoint(record.path)
+  }
+
+  // MARK: - Volume operations
+
+  func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
+    do throws(HostFailure) {
+      guard case .use(let use) = operation else { return try releaseVolume(name) }
+      return try use.expandedBytes.map { bytes throws(HostFailure) in
+        try expandVolume(name, to: bytes)
+      }
+        ?? .ready(path: kubelet.path)
+    } catch {
+      return .failed(error.message)
+    }
+  }
+
+  private func expandVolume(_ name: String, to bytes: Int64) throws(HostFailure) -> VolumeOutcome {
+    try withState(of: name) { state throws(HostFailure) in
+      let writable = state.published.values.filter { !$0.isReadOnly }
+      guard let request = writable.first ?? state.published.values.first, let volume = request.csi
+      else { return .awaitsRestart }
+      let driver = try services.driver(of: volume.id)
+      if driver.has(.expansion) {
+        let secrets = try services.fetchSecretData(volume.expandSecret)
+        try services.client.send(
+          driver.expandCall(volume, request, to: bytes, secrets: secrets), to: driver.socket)
+      }
+      return .ready(path: kubelet.path)
+    }
+  }
+
+  private func releaseVolume(_ name: String) throws(HostFailure) -> VolumeOutcome {
+    try withState(of: name) { state throws(HostFailure) in
+      for pod in try node.listPodDirectories()
+      where try MountRecords(of: pod).readAll().contains(where: { $0.record.attachment == name }) {
+        return .awaitsRestart
+      }
+      state.isStaged = false
+      let records = MountRecords(of: node)
+      if let record = try records.read(name) {
+        try undoMount(record, by: CSIDriver.unstageCall)
+        try records.remove(name)
+      }
+      states.withLock { $0[name] = nil }
+      return .deleted
+    }
+  }
+
+  /// Detaches the mounts of a stopped node without their drivers, as a reboot would. The records
+  /// stay, so that the next agent completes the cleanup.
+  static func detachAll(of node: NodeDirectory) throws(HostFailure) {
+    let kubelet = KubeletDirectory(of: node)
+    for records in try node.listPodDirectories().map(MountRecords.init(of:)) + [
+      MountRecords(of: node)
+    ] {
+      for (_, record) in try records.readAll() {
+        let path = kubelet.translateToHostPath(record.path)
+        if record.volume == nil { try NFSMount(path: path).unmount() }
+        try withHostFailure(to: "unmount \(path)") { () throws(Errno) in try Mounts.detach(path) }
+      }
+    }
+    try kubelet.undoSharedMount(for: node)
+  }
+}

@@ -1,0 +1,151 @@
+import Base
+
+/// An authorization check that an expression performs with `authorizer`.
+public struct AuthorizerQuery: Hashable, Sendable {
+  /// The service account to check, or nil for the request's user.
+  public var account: ServiceAccount?
+  /// The non-resource path to check, or nil to check the resource.
+  public var path: String?
+  public var group = ""
+  public var resource = ""
+  public var subresource = ""
+  public var namespace = ""
+  public var name = ""
+  public var verb = ""
+
+  public struct ServiceAccount: Hashable, Sendable {
+    public let namespace: String
+    public let name: String
+  }
+
+  /// Returns the reason that the action is allowed, or nil if it is not allowed.
+  public typealias Authorizer = @Sendable (AuthorizerQuery) -> String?
+
+  public init() {}
+}
+
+/// An expression builds its query with a chain of calls. Each stage has its own type, so that the
+/// checker rejects `authorizer.check('get')`.
+private protocol QueryStage: Sendable {
+  static var typeName: String { get }
+}
+
+private enum InitialStage: QueryStage {
+  static let typeName = "kubernetes.authorization.Authorizer"
+}
+private enum PathStage: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
+private enum GroupStage: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
+private enum ResourceStage: QueryStage {
+  static let typeName = "kubernetes.authorization.ResourceCheck"
+}
+
+private struct QueryBuilder<Stage: QueryStage>: OpaqueValue {
+  static var typeName: String { Stage.typeName }
+
+  let query: AuthorizerQuery
+  let authorizer: AuthorizerQuery.Authorizer
+
+  static func == (left: QueryBuilder, right: QueryBuilder) -> Bool { left.query == right.query }
+}
+
+private struct AuthorizationDecision: OpaqueValue {
+  static let typeName = "kubernetes.authorization.Decision"
+
+  let allowReason: String?
+}
+
+extension CELType {
+  /// The type of the variable `authorizer`.
+  public static let authorizer = QueryBuilder<InitialStage>.type
+  /// The type of the variable `authorizer.requestResource`.
+  public static let resourceCheck = QueryBuilder<ResourceStage>.type
+}
+
+extension Value {
+  public static func authorizer(_ authorizer: @escaping AuthorizerQuery.Authorizer) -> Value {
+    .opaque(QueryBuilder<InitialStage>(query: AuthorizerQuery(), authorizer: authorizer))
+  }
+
+  /// Creates a resource check that lacks only its verb.
+  public static func resourceCheck(
+    _ query: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
+  ) -> Value {
+    .opaque(QueryBuilder<ResourceStage>(query: query, authorizer: authorizer))
+  }
+}
+
+extension FunctionLibrary {
+  public static let admission: FunctionLibrary = {
+    var library = FunctionLibrary.kubernetes
+    library.addAuthorizerFunctions()
+    return library
+  }()
+
+  /// The cost of a check. As in Kubernetes, an expression's budget allows two checks.
+  private static let checkCost = 350_000.0
+
+  private mutating func addAuthorizerFunctions() {
+    addQueryBuilderFunction(".path", from: InitialStage.self, to: PathStage.self) { $0.path = $1 }
+    addQueryBuilderFunction(".group", from: InitialStage.self, to: GroupStage.self) {
+      $0.group = $1
+    }
+    addQueryBuilderFunction(".resource", from: GroupStage.self, to: ResourceStage.self) {
+      $0.resource = $1
+    }
+    addQueryBuilderFunction(".subresource", from: ResourceStage.self, to: ResourceStage.self) {
+      $0.subresource = $1
+    }
+    addQueryBuilderFunction(".namespace", from: ResourceStage.self, to: ResourceStage.self) {
+      $0.namespace = $1
+    }
+    addQueryBuilderFunction(".name", from: ResourceStage.self, to: ResourceStage.self) {
+      $0.name = $1
+    }
+    // RBAC never grants permissions based on selectors, so these two functions cannot change a
+    // decision.
+    for name in [".fieldSelector", ".labelSelector"] {
+      addQueryBuilderFunction(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
+    }
+    addFunction(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
+      var query = AuthorizerQuery()
+      query.account = .init(namespace: arguments.stringValue(1), name: arguments.stringValue(2))
+      let authorizer = arguments.opaqueValue(0, QueryBuilder<InitialStage>.self).authorizer
+      return .opaque(QueryBuilder<InitialStage>(query: query, authorizer: authorizer))
+    }
+    addCheckFunction(of: PathStage.self)
+    addCheckFunction(of: ResourceStage.self)
+    addFunction(".allowed", [AuthorizationDecision.type], .bool) {
+      .bool($0.opaqueValue(0, AuthorizationDecision.self).allowReason != nil)
+    }
+    addFunction(".reason", [AuthorizationDecision.type], .string) {
+      Value($0.opaqueValue(0, AuthorizationDecision.self).allowReason ?? "")
+    }
+    // Decisions use an in-memory view, so they cannot fail.
+    addFunction(".errored", [AuthorizationDecision.type], .bool) { _ in .bool(false) }
+    addFunction(".error", [AuthorizationDecision.type], .string) { _ in Value("") }
+  }
+
+  private mutating func addQueryBuilderFunction<From: QueryStage, To: QueryStage>(
+    _ name: String, from: From.Type, to: To.Type,
+    _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
+  ) {
+    addFunction(name, [QueryBuilder<From>.type, .string], QueryBuilder<To>.type) { arguments in
+      let builder = arguments.opaqueValue(0, QueryBuilder<From>.self)
+      var query = builder.query
+      change(&query, arguments.stringValue(1))
+      return .opaque(QueryBuilder<To>(query: query, authorizer: builder.authorizer))
+    }
+  }
+
+  private mutating func addCheckFunction<Stage: QueryStage>(of stage: Stage.Type) {
+    addFunction(
+      ".check", [QueryBuilder<Stage>.type, .string], AuthorizationDecision.type,
+      cost: { _ in Self.checkCost }
+    ) {
+      let builder = $0.opaqueValue(0, QueryBuilder<Stage>.self)
+      var query = builder.query
+      query.verb = $0.stringValue(1)
+      return .opaque(AuthorizationDecision(allowReason: builder.authorizer(query)))
+    }
+  }
+}

@@ -1,0 +1,171 @@
+import Base
+
+extension FunctionLibrary {
+  /// Adds the string functions: the CEL built-ins, and version 2 of the strings extension.
+  mutating func addStringFunctions() {
+    let (one, two): ([CELType], [CELType]) = ([.string], [.string, .string])
+    let secondArgumentCost: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: $0[1]) }
+    addFunction(".startsWith", two, .bool, cost: secondArgumentCost) {
+      .bool($0.bytesValue(0).hasPrefix($0.bytesValue(1)))
+    }
+    addFunction(".endsWith", two, .bool, cost: secondArgumentCost) {
+      .bool(
+        $0.bytesValue(0).dropFirst(max(0, $0.bytesValue(0).count - $0.bytesValue(1).count))
+          == $0.bytesValue(1))
+    }
+    addFunction(
+      ".contains", two, .bool,
+      cost: { EvaluationCost.ofTraversal(over: $0[0]) * EvaluationCost.ofTraversal(over: $0[1]) }
+    ) {
+      .bool($0.bytesValue(1).isEmpty || !$0.bytesValue(0).occurrences(of: $0.bytesValue(1)).isEmpty)
+    }
+    for (name, letters) in [
+      (".lowerAscii", UInt8(ascii: "A")...UInt8(ascii: "Z")),
+      (".upperAscii", UInt8(ascii: "a")...UInt8(ascii: "z")),
+    ] {
+      addFunction(name, one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
+        .string(Bytes($0.bytesValue(0).array.map { letters.contains($0) ? $0 ^ 0x20 : $0 }))
+      }
+    }
+    addFunction(".trim", one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
+      var scalars = $0.stringValue(0).unicodeScalars.drop { $0.properties.isWhitespace }
+      while scalars.last?.properties.isWhitespace == true { scalars = scalars.dropLast() }
+      return Value(String(scalars))
+    }
+    addFunction(
+      "strings.quote", one, .string, cost: Self.traversalCost, resultSize: .atMost { 2 * $0[0] + 2 }
+    ) {
+      Value(Value.quoted($0.bytesValue(0)))
+    }
+    var format = Overload(
+      parameters: [.string, .list(.dyn)], result: .string, cost: Self.traversalCost
+    ) {
+      arguments throws(CELRuntimeError) in
+      Value(
+        try FormatString(arguments.bytesValue(0), argumentCount: arguments.listItems(1).count)
+          .formattedText(
+            of: arguments.listItems(1)))
+    }
+    format.runtimeCost = { 10 * $0[1].size }
+    addOverload(".format", format)
+    addIndexFunctions()
+    addSplitReplaceJoin()
+  }
+
+  private mutating func addIndexFunctions() {
+    /// Returns the byte offset of the scalar position in an argument.
+    @Sendable func byteOffset(_ index: Int, _ arguments: Arguments, _ offsets: [Int])
+      throws(CELRuntimeError) -> Int
+    {
+      let position = arguments.intValue(index)
+      guard (0..<Int64(offsets.count)).contains(position) else {
+        throw .failed("index out of range: \(position)")
+      }
+      return offsets[Int(position)]
+    }
+    addWithRuntimeCost(".charAt", [.string, .int], .string, resultSize: .atMost { _ in 4 }) {
+      arguments throws(CELRuntimeError) in
+      let rest = arguments.bytesValue(0).dropFirst(
+        try byteOffset(1, arguments, arguments.bytesValue(0).scalarOffsets))
+      return .string(rest.isEmpty ? rest : rest.prefix(rest.scalarOffsets[1]))
+    }
+    for parameters in [[CELType.string, .int], [.string, .int, .int]] {
+      addFunction(
+        ".substring", parameters, .string, cost: Self.traversalCost, resultSize: .likeFirst
+      ) {
+        arguments throws(CELRuntimeError) in
+        let (text, offsets) = (arguments.bytesValue(0), arguments.bytesValue(0).scalarOffsets)
+        if parameters.count == 3, arguments.intValue(1) > arguments.intValue(2) {
+          throw .failed(
+            "invalid substring range. start: \(arguments.intValue(1)), end: \(arguments.intValue(2))"
+          )
+        }
+        let start = try byteOffset(1, arguments, offsets)
+        return .string(
+          text[start..<(parameters.count == 3 ? try byteOffset(2, arguments, offsets) : text.count)]
+        )
+      }
+    }
+    for parameters in [[CELType.string, .string], [.string, .string, .int]] {
+      for isLast in [false, true] {
+        addFunction(
+          isLast ? ".lastIndexOf" : ".indexOf", parameters, .int, cost: Self.traversalCost
+        ) {
+          arguments throws(CELRuntimeError) in
+          let text = arguments.bytesValue(0)
+          let from =
+            parameters.count == 3
+            ? try byteOffset(2, arguments, text.scalarOffsets) : isLast ? text.count : 0
+          let all = text.occurrences(of: arguments.bytesValue(1))
+          let found = isLast ? all.last { $0 <= from } : all.first { $0 >= from }
+          return .int(Int64(found.map { text.prefix($0).scalarCount } ?? -1))
+        }
+      }
+    }
+  }
+
+  /// Adds `split`, `replace` and `join`. A negative or missing limit means no limit.
+  private mutating func addSplitReplaceJoin() {
+    let twoPasses: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: 2 * $0[0]) }
+    @Sendable func limitArgument(_ index: Int, _ arguments: Arguments) -> Int {
+      index < arguments.values.count && arguments.intValue(index) >= 0
+        ? Int(arguments.intValue(index)) : .max
+    }
+    for extraParameters in [[], [CELType.int]] {
+      addFunction(
+        ".split", [.string, .string] + extraParameters, .list(.string), cost: twoPasses,
+        resultSize: .split
+      ) { arguments in
+        let (text, separator, count) = (
+          arguments.bytesValue(0), arguments.bytesValue(1), limitArgument(2, arguments)
+        )
+        guard count > 0, !(text.isEmpty && separator.isEmpty) else { return Value([]) }
+        let offsets = text.occurrences(of: separator, overlapping: false)
+        let cuts = separator.isEmpty ? offsets.dropFirst().dropLast() : offsets[...]
+        return Value(
+          text.splitParts(around: cuts.prefix(count - 1), ofLength: separator.count).map(
+            Value.string))
+      }
+      var replace = Overload(
+        parameters: [.string, .string, .string] + extraParameters, result: .string, cost: twoPasses,
+        resultSize: .atMost {
+          $0[1] == 0
+            ? $0[0] + ($0[0] + 1) * $0[2] : max($0[0], ($0[0] / $0[1]).rounded(.up) * $0[2])
+        }
+      ) { arguments in
+        let (text, old) = (arguments.bytesValue(0), arguments.bytesValue(1))
+        let offsets = text.occurrences(of: old, overlapping: false).prefix(
+          limitArgument(3, arguments))
+        return .string(
+          Bytes(
+            text.splitParts(around: offsets, ofLength: old.count),
+            separator: arguments.bytesValue(2)))
+      }
+      // The result may be far longer than the arguments.
+      replace.runtimeCost = {
+        ($0[0].size / max(1, $0[1].size) * max(0, $0[2].size - $0[1].size) / 100).rounded(
+          .down)
+      }
+      addOverload(".replace", replace)
+    }
+    for extraParameters in [[], [CELType.string]] {
+      var join = Overload(
+        parameters: [.list(.string)] + extraParameters, result: .string, cost: twoPasses,
+        resultSize: .joined
+      ) {
+        arguments throws(CELRuntimeError) in
+        var texts: [Bytes] = []
+        for item in arguments.listItems(0) {
+          guard case .string(let text) = item else { throw .noOverload }
+          texts.append(text)
+        }
+        return .string(
+          Bytes(texts, separator: extraParameters.isEmpty ? Bytes() : arguments.bytesValue(1)))
+      }
+      join.runtimeCost = {
+        ($0[0].size * (100 + ($0.dropFirst().first?.size ?? 0)) / 100).rounded(.down)
+      }
+      addOverload(".join", join)
+    }
+  }
+}

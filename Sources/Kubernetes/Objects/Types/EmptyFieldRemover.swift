@@ -1,0 +1,157 @@
+public import JSON
+
+/// Removes the empty fields that Kubernetes types omit when serialized (Go's `omitempty`), so that
+/// a client that reads an object and writes it back causes no change.
+///
+/// A Go pointer distinguishes empty from missing, as in `emptyDir: {}`, so both are preserved, as
+/// are map entries. The table is built once from the schema.
+public struct EmptyFieldRemover: Sendable {
+  static let kubernetes = EmptyFieldRemover(.kubernetes)
+
+  private struct FieldRule: Sendable {
+    let omitted: OmittedValue
+    let shape: TypeShape?
+  }
+
+  /// The empty value that is omitted, in addition to null.
+  fileprivate enum OmittedValue: Sendable {
+    /// No value is omitted, not even null.
+    case nothing
+    case null
+    case text
+    case number
+    case flag
+    case list
+    case map
+  }
+
+  private let schema: Schema
+  /// The fields of each type of the schema, in the schema's order.
+  private let fields: [[FieldRule]]
+
+  private init(_ schema: Schema) {
+    self.schema = schema
+    var typeIndices: [String: Int] = [:]
+    for (position, type) in schema.types.enumerated() {
+      switch type.form {
+      case .fields: typeIndices[type.name] = position
+      // These types are unions that can contain a nested schema, so treat them as a schema.
+      case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
+        typeIndices[type.name] = schema.typeIndex(SchemaValidator.schemaProperties)
+      case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: break
+      }
+    }
+    fields = schema.types.map { type in
+      type.fields.map {
+        FieldRule(omitted: OmittedValue($0), shape: TypeShape($0.type, typeIndices))
+      }
+    }
+  }
+
+  /// Returns the object without its empty fields. Unknown fields are kept.
+  public static func removingEmptyFields(from object: JSONObject, of kind: Kind) -> JSONObject {
+    let position = kubernetes.schema.typeIndex(of: kind)
+    return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object
+  }
+
+  /// Returns a nested object, given its type's name, without its empty fields.
+  public static func removingEmptyFields(from object: JSONObject, type name: String) -> JSONObject {
+    kubernetes.schema.typeIndex(name).flatMap { kubernetes.withoutEmptyFields(object, $0) }
+      ?? object
+  }
+
+  // MARK: - Traversal, which returns nil if nothing is removed
+
+  private func withoutEmptyFields(_ object: JSONObject, _ type: Int) -> JSONObject? {
+    let typeSchema = schema.types[type]
+    let check = typeSchema.cacheKey(of: .withoutEmptyFields)
+    if object.hasPassed(check: check) { return nil }
+    var members: [JSONObject.Member]?
+    for (position, member) in object.members.enumerated() {
+      guard member.value.mayHoldEmptyFields, let index = typeSchema.index(ofField: member.name)
+      else {
+        members?.append(member)
+        continue
+      }
+      let field = fields[type][index]
+      if field.omitted.omits(member.value) {
+        members = members ?? Array(object.members[..<position])
+      } else if let shape = field.shape, let value = withoutEmptyFields(member.value, shape) {
+        members = members ?? Array(object.members[..<position])
+        members?.append(JSONObject.Member(name: member.name, value: value))
+      } else {
+        members?.append(member)
+      }
+    }
+    if members == nil { object.recordPassing(check: check) }
+    return members.map(JSONObject.init(distinct:))
+  }
+
+  private func withoutEmptyFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+    switch (shape, value) {
+    case (.object(let type), .object(let object)):
+      return withoutEmptyFields(object, type).map(JSONValue.object)
+    case (.list(let shape), .array(let elements)):
+      var changed: [JSONValue]?
+      for (position, element) in elements.enumerated() {
+        guard let element = withoutEmptyFields(element, shape) else { continue }
+        changed = changed ?? elements
+        changed?[position] = element
+      }
+      return changed.map(JSONValue.array)
+    case (.map(let shape), .object(let entries)):
+      var changed: JSONObject?
+      for entry in entries.members {
+        guard let value = withoutEmptyFields(entry.value, shape) else { continue }
+        changed = changed ?? entries
+        changed?[entry.name] = value
+      }
+      return changed.map(JSONValue.object)
+    case (.object, _), (.list, _), (.map, _): return nil
+    }
+  }
+}
+
+extension EmptyFieldRemover.OmittedValue {
+  fileprivate init(_ field: FieldSchema) {
+    guard field.omitsEmpty else {
+      self = .nothing
+      return
+    }
+    switch field.type {
+    case .object: self = field.isPointer || field.omitsZero ? .null : .nothing
+    case _ where field.isPointer: self = .null
+    case .string, .bytes: self = .text
+    case .int32, .int64, .double: self = .number
+    case .boolean: self = .flag
+    case .list: self = .list
+    case .map: self = .map
+    case .any: self = .null
+    }
+  }
+
+  fileprivate func omits(_ value: JSONValue) -> Bool {
+    switch (self, value) {
+    case (.nothing, _): false
+    case (_, .null): true
+    case (.text, .string(let text)): text.utf8.isEmpty
+    case (.number, .number(let number)): number.int64 == 0
+    case (.flag, .bool(let flag)): !flag
+    case (.list, .array(let elements)): elements.isEmpty
+    case (.map, .object(let entries)): entries.isEmpty
+    case (.null, _), (.text, _), (.number, _), (.flag, _), (.list, _), (.map, _): false
+    }
+  }
+}
+
+extension JSONValue {
+  /// Whether the value is empty or has members. Most values are neither, and need no schema lookup.
+  fileprivate var mayHoldEmptyFields: Bool {
+    switch self {
+    case .null, .array, .object: true
+    case .bool(let flag): !flag
+    case .number(let number): number.int64 == 0
+    case .string(let text): text.utf8.isEmpty
+    }
+  }
+}

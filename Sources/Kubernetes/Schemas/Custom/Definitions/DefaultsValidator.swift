@@ -1,0 +1,68 @@
+import Base
+import JSON
+import Objects
+
+/// Checks that each default is valid for its own schema and has no fields that would be pruned.
+struct DefaultsValidator {
+  private var findings: FieldErrorCollector
+  /// All defaults of a schema share the budgets that one object has for its values and rules.
+  private var values = ValueValidator()
+  private var rules = RuleEvaluator()
+
+  static func errors(in root: SchemaNode, at path: String) -> [FieldError] {
+    var check = DefaultsValidator(findings: FieldErrorCollector(at: path))
+    check.checkDefaults(root, isInMetadata: false)
+    return Array((check.findings.errors + check.rules.errors).prefix(FieldErrorCollector.errorsMax))
+  }
+
+  private mutating func checkDefaults(_ node: SchemaNode, isInMetadata: Bool) {
+    guard node.features.contains(.defaults), findings.errors.count < FieldErrorCollector.errorsMax
+    else {
+      return
+    }
+    if let value = node.defaultValue {
+      findings.path.push(.field("default"))
+      checkDefaultValue(value, node, isInMetadata: isInMetadata)
+      findings.path.pop()
+    }
+    if let items = node.items {
+      findings.path.push(.field("items"))
+      checkDefaults(items, isInMetadata: isInMetadata)
+      findings.path.pop()
+    }
+    for (name, _) in node.source.properties {
+      guard let property = node.properties[name] else { continue }
+      findings.path.push(.field("properties"))
+      findings.path.push(.key(name))
+      checkDefaults(property, isInMetadata: isInMetadata || (node.isResource && name == "metadata"))
+      findings.path.pop()
+      findings.path.pop()
+    }
+  }
+
+  /// Metadata is pruned by the schema of ObjectMeta, so a default there may have additional fields.
+  private mutating func checkDefaultValue(
+    _ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool
+  ) {
+    var pruning = UnknownFieldPruner()
+    do {
+      _ = try pruning.prune(value, node)
+    } catch {
+      return findings.report(.invalid, value: GoStringFormatting.goSyntax(value), error.text)
+    }
+    if !isInMetadata, !pruning.unknownFields.isEmpty {
+      findings.report(
+        .invalid, value: GoStringFormatting.goSyntax(value), "must not have unknown fields")
+    }
+    let (errorCount, path) = (findings.errors.count, findings.path.text)
+    if node.isRoot {
+      EmbeddedResourceValidator.checkType(of: value.object ?? JSONObject(), &findings)
+    }
+    findings.errors += EmbeddedResourceValidator.errors(in: value, node, at: path)
+    guard findings.errors.count == errorCount else { return }
+    findings.errors += values.errors(in: value, replacing: nil, node, at: path)
+    guard findings.errors.count == errorCount else { return }
+    rules.path = findings.path
+    rules.evaluateRules(value, replacing: nil, node)
+  }
+}

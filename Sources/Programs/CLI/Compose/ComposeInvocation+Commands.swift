@@ -1,0 +1,136 @@
+import Base
+import CommandKit
+import Docker
+import DockerCore
+import EventLoop
+import JSON
+import KubeClientCore
+import Linux
+import Objects
+
+extension ComposeInvocation {
+  func exec() async throws {
+    guard values.operands.count >= 2 else {
+      throw InvalidFlagError("specify a service and a command, as in 'keelson compose exec web sh'")
+    }
+    let access = try await makeProjectClient()
+    let container = try await runningContainers(values.operands[0], by: access)[0]
+    var exec = ContainerControl.ExecOptions(Array(values.operands.dropFirst()))
+    (exec.user, exec.directory, exec.isDetached) = (
+      values.givenText("user"), values.givenText("workdir"), values.boolean("detach")
+    )
+    exec.environment = environmentAssignments(from: environmentVariables())
+    let command = try RemoteCommand(
+      client: access.client, hasInput: hasInput, hasTerminal: hasTerminal)
+    Machine.exit(try await command.run(exec.arguments, in: access.path(of: container)))
+  }
+
+  func runOneOff() async throws {
+    guard let service = values.operands.first else {
+      throw InvalidFlagError("specify a service, as in 'keelson compose run web sh'")
+    }
+    let name =
+      values.givenText("name")
+      ?? "\(service)-run-\(Hex.zeroPadded(Machine.randomUInt64()).prefix(8))"
+    var loader = try makeLoader()
+    var project = try loadProject(
+      from: &loader, selected: [name], withDependencies: !values.boolean("no-deps")
+    ) { document, loader in
+      guard document["services"]?[name] == nil else {
+        throw InvalidFlagError("--name: \(name) is the name of a service")
+      }
+      try applyCreationFlags(to: &document, loader)
+      try document.addOneOffService(
+        named: name, of: service, keepsPorts: values.boolean("service-ports"))
+      document = try loader.overriding(document, with: oneOffSettings(loader)) { $0.name == name }
+    }
+    project.services[project.services.count - 1].awaitsAttach = !values.boolean("detach")
+    let serviceLabels = [KubernetesNames.dnsLabel(name)]
+    guard try await makeProjectClient().workloads(serviceLabels).isEmpty else {
+      throw InvalidFlagError("--name: a container named \(name) already exists")
+    }
+    var (access, start) = try await prepareClusterAndImages(
+      translation(of: project, loader), loader)
+    start.keepRunningServices()
+    let remove: @Sendable () async throws -> Void = { [access] in
+      try await access.silent.removeServices(serviceLabels, withAnonymousVolumes: true)
+    }
+    _ = try SignalSource([.interrupt, .terminate], loop: loop) { signal in
+      RawTerminal.disable()
+      Task(executorPreference: loop) {
+        do { try await remove() } catch { printError("Error: \(error)") }
+        Machine.exit(128 + signal.number)
+      }
+    }
+    do {
+      try await start.run()
+      guard !values.boolean("detach") else { return printOutput(name) }
+      let code = try await attach(to: serviceLabels, by: access)
+      if values.boolean("rm") { try await remove() }
+      Machine.exit(code)
+    } catch {
+      if values.boolean("rm") { try await remove() }
+      throw error
+    }
+  }
+
+  /// Returns the container's exit code.
+  private func attach(to service: [String], by access: ProjectClient) async throws -> Int32 {
+    guard let workload = try await access.workloads(service).first,
+      let container = workload.containers.first
+    else {
+      throw CommandError("the container was deleted before it started")
+    }
+    let command = try RemoteCommand(
+      client: access.client, hasInput: hasInput, hasTerminal: hasTerminal)
+    _ = try await command.run([], in: access.path(of: container))
+    return Int32(clamping: try await access.waitForExitCode(of: workload))
+  }
+
+  private func oneOffSettings(_ loader: ProjectLoader) -> JSONValue {
+    let hasEntrypoint = values.isGiven("entrypoint")
+    let settings = JSONValue.omittingEmpty([
+      "entrypoint": hasEntrypoint ? .string(values.text("entrypoint")) : .null,
+      "environment": .stringArray(environmentAssignments(from: loader.environment)),
+      "user": .optionalString(values.givenText("user")),
+      "working_dir": .optionalString(values.givenText("workdir")),
+      "volumes": .stringArray(values.repeatedValues("volume")),
+      "ports": .stringArray(values.repeatedValues("publish")),
+      "labels": .stringArray(values.repeatedValues("label")),
+      "tty": .bool(hasTerminal), "stdin_open": .bool(hasInput),
+    ])
+    let command = Array(values.operands.dropFirst())
+    return command.isEmpty && !hasEntrypoint
+      ? settings : settings.merging(["command": .stringArray(command)])
+  }
+
+  private var hasInput: Bool { values.boolean("interactive") && !values.boolean("detach") }
+
+  private var hasTerminal: Bool {
+    hasInput && values.boolean("tty") && !values.boolean("no-tty") && !values.boolean("no-TTY")
+      && StandardStream.input.isTerminal && StandardStream.output.isTerminal
+  }
+
+  private func environmentAssignments(from environment: [String: String]) -> [String] {
+    values.repeatedValues("env").compactMap { text in
+      text.contains(byte: "=") ? text : environment[text].map { "\(text)=\($0)" }
+    }
+  }
+
+  /// Returns the service's running containers, or the one that `--index` selects. Throws if there
+  /// are none.
+  func runningContainers(_ service: String, by access: ProjectClient) async throws -> [Container] {
+    let all = try await access.workloads([KubernetesNames.dnsLabel(service)]).flatMap(\.containers)
+      .filter {
+        $0.isRunning && !$0.isTerminating
+      }
+    let index = values.integer("index")
+    let selected = all.enumerated().filter { index == 0 || index == $0.offset + 1 }.map(\.element)
+    guard !selected.isEmpty else {
+      throw CommandError(
+        "service \"\(service)\" is not running" + (all.isEmpty ? "" : " container #\(index)"),
+        advice: "list the containers with `keelson compose ps`")
+    }
+    return selected
+  }
+}

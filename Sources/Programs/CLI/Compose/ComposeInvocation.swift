@@ -1,0 +1,164 @@
+import Base
+import Cluster
+import CommandKit
+import Docker
+import DockerCore
+import EventLoop
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+
+/// One invocation of a `keelson compose` subcommand, with access to its files, its cluster and the
+/// terminal.
+struct ComposeInvocation: Sendable {
+  let values: FlagValues
+  let loop: EventLoop
+
+  var services: [String] { values.operands.map(KubernetesNames.dnsLabel) }
+
+  func down() async throws {
+    var loader = try makeLoader()
+    let access = try await makeClientForWriting(to: loader.projectName())
+    guard ["", "local", "all"].contains(values.text("rmi")) else {
+      throw InvalidFlagError("--rmi: expected local or all")
+    }
+    guard services.isEmpty else { return try await access.removeServices(services) }
+    try await access.removeProjectObjects(
+      loader.declarations(), withVolumes: values.boolean("volumes"),
+      withOrphans: values.boolean("remove-orphans"))
+    if values.boolean("volumes") || values.isGiven("rmi") { try await access.removeBuildCache() }
+    try await access.removeNamespace {
+      try await access.client.remainingObject(ofNamespace: access.name)
+    }
+  }
+
+  func buildImages() async throws {
+    var loader = try makeLoader()
+    let project = try loadProject(
+      from: &loader, withDependencies: values.boolean("with-dependencies")
+    ) { document, _ in _ = try document.removeDockerSocket() }
+    try report(loader.warnings + project.findings)
+    guard project.services.contains(where: { $0.build != nil }) else {
+      return printOutput("Nothing to build: no service has a `build` section.")
+    }
+    let access = try await makeClientForWriting(to: project.writtenName)
+    try await access.createNamespace(for: ProjectTranslation(project))
+    var options = ProjectClient.BuildOptions(environment: loader.environment)
+    (options.arguments, options.ignoresCache) = (
+      try values.parseAssignments("build-arg"), values.boolean("no-cache")
+    )
+    _ = try await (values.boolean("quiet") ? access.silent : access).build(
+      project, .all, options: options
+    ) {
+      try await values.enableBuilds(for: access.client, loop: loop)
+    }
+  }
+
+  func pullImages() async throws {
+    var loader = try makeLoader()
+    var translation = ProjectTranslation(
+      try loadProject(from: &loader, withDependencies: values.boolean("include-deps")))
+    try report(loader.warnings)
+    let access = try await makeClientForWriting(to: translation.project.writtenName)
+    translation.node = try await access.node(named: values.givenText("node"))
+    try await access.createNamespace(for: translation)
+    try await (values.boolean("quiet") ? access.silent : access).pullImages(
+      translation, ignoresFailures: values.boolean("ignore-pull-failures"))
+  }
+
+  static let configLists = ["services", "volumes", "images", "profiles"]
+
+  func printConfig() throws {
+    let format = values.text("format")
+    guard ["yaml", "json"].contains(format) else {
+      throw InvalidFlagError("--format: expected yaml or json")
+    }
+    var loader = try makeLoader()
+    let project = try loadProject(from: &loader)
+    if let list = Self.configLists.first(where: values.boolean) {
+      let profiles = (project.document["services"]?.members ?? []).flatMap {
+        $0.json.at("profiles").elements
+      }
+      let names: [String: [String]] = [
+        "services": project.services.map(\.name),
+        "images": project.services.map(ProjectTranslation(project).image),
+        "volumes": project.document["volumes"]?.members.map(\.name) ?? [],
+        "profiles": Set(profiles.compactMap(\.string)).sorted(),
+      ]
+      for name in names[list] ?? [] { printOutput(name) }
+    } else if !values.boolean("quiet") {
+      printOutput(format == "json" ? project.file.text() + "\n" : project.file.yaml, terminator: "")
+    }
+    try report(loader.warnings + project.findings + project.swarmOnlyFindings)
+  }
+
+  func makeLoader() throws -> ProjectLoader {
+    var loader = try ProjectLoader.forCurrentProcess()
+    loader.files = values.repeatedValues("file")
+    loader.environmentFiles = values.repeatedValues("env-file")
+    loader.profiles = values.listValue("profile")
+    loader.name = values.givenText("project-name")
+    loader.projectDirectory = values.givenText("project-directory")
+    return loader
+  }
+
+  func loadProject(
+    from loader: inout ProjectLoader, selected: [String]? = nil, withDependencies: Bool = true,
+    edit: (inout ComposeField, ProjectLoader) throws -> Void = { _, _ in }
+  ) throws -> Project {
+    do {
+      var document = try loader.load()
+      try edit(&document, loader)
+      let selected = selected ?? values.operands
+      var project = try Project(document, profiles: loader.profiles, requested: selected)
+      if !withDependencies, !selected.isEmpty {
+        project.services.removeAll { !selected.contains($0.name) }
+      }
+      return project
+    } catch {
+      // Print the warnings too, because an unset variable is often the cause of the error.
+      try report(loader.warnings)
+      throw error
+    }
+  }
+
+  func makeProjectClient(to name: String? = nil) async throws -> ProjectClient {
+    var loader = try makeLoader()
+    let name = try name ?? loader.projectName()
+    var access = ProjectClient(
+      try values.apiClient(loop: loop), name: KubernetesNames.dnsLabel(name)
+    ) { printError($0) }
+    access.buildLog = { try? StandardStream.error.write(Bytes($0 + "\n")) }
+    if values.isGiven("timeout") {
+      guard let seconds = UInt32(exactly: values.integer("timeout")) else {
+        throw InvalidFlagError("--timeout: expected a number of seconds")
+      }
+      access.graceSeconds = Int(seconds)
+    }
+    try await access.checkNamespaceOwner(is: name.lowercased())
+    return access
+  }
+
+  /// Rejects the name of a stack, whose objects and volumes have the same labels as a project's.
+  func makeClientForWriting(to name: String) async throws -> ProjectClient {
+    let access = try await makeProjectClient(to: name)
+    let address = ObjectAddress("v1", "Namespace", name: access.name)
+    let namespace = try await access.client.get(address.path)
+    guard namespace?["metadata"]?["labels"]?[SwarmMetadata.managed]?.string == nil else {
+      throw CommandError(
+        "the project's namespace \(access.name) is already used by `keelson stack` or "
+          + "`keelson service`",
+        advice: "choose another project name with -p NAME")
+    }
+    return access
+  }
+
+  /// Prints all findings, and throws if one is an error.
+  func report(_ findings: [ComposeFinding]) throws {
+    for finding in findings where !finding.isError { printError("warning: \(finding)") }
+    let errors = findings.filter(\.isError)
+    for failure in errors.dropLast() { printError("Error: \(failure)") }
+    if let last = errors.last { throw last }
+  }
+}
