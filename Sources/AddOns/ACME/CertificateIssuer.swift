@@ -62,7 +62,6 @@ public struct CertificateIssuer: Sendable {
     return leaf.notBefore...leaf.notAfter
   }
 
-  /// Attempts to obtain the order's certificate, and returns the updated state.
   private func placeOrder(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
     var state = state
     if state.requiresSelfCheck(at: Machine.wallTime()),

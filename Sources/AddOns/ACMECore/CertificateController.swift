@@ -42,7 +42,6 @@ public struct CertificateController: Controller {
     states[order.secret] = state
   }
 
-  /// A problem for each order that has failed repeatedly.
   public var problems: [OperationalProblem] {
     states.compactMap { key, state in
       guard state.attempts >= 2, let failure = state.failure else { return nil }

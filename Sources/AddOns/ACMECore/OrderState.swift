@@ -18,7 +18,6 @@ public struct OrderState: Equatable, Sendable {
   private var validationFailures = 0
   private var lastAttempt = WallTime(milliseconds: 0)
   private(set) var nextAttempt: WallTime
-  /// The reason why the last attempt failed.
   private(set) var failure: String?
   /// The order that the CA has accepted and not yet completed.
   public var pending: PendingOrder?

@@ -27,7 +27,6 @@ public struct AddOn: Sendable {
     public let collections: [FollowedCollection]
     public let writes: @Sendable (ControllerCache) -> [APIWrite]
 
-    /// Deletes the objects that the add-on created in user namespaces.
     static func deleting(_ collection: FollowedCollection) -> Cleanup {
       Cleanup(collections: [collection]) {
         $0.objects(of: collection).compactMap(ObjectAddress.init).map(APIWrite.delete)

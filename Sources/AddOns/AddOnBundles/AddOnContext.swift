@@ -25,7 +25,6 @@ public struct AddOnContext: Sendable {
   /// The validated value of every setting of the add-on.
   public var settings: [String: String] = [:]
 
-  /// The image that was built from `AddOn.packedPrograms`.
   public struct Image: Sendable {
     public var name = ""
     public var digest = ""

@@ -13,8 +13,8 @@ public struct AddOnEnablePlan: Sendable {
   fileprivate let version: Int
   fileprivate let healthPath: String?
 
-  /// Creates the plan. `live` contains the bundle's objects that already exist. Throws if any of
-  /// them conflicts with the add-on, or if the record is from a newer version.
+  /// `live` contains the bundle's objects that already exist. Throws if any of them conflicts with
+  /// the add-on, or if the record is from a newer version.
   public init(
     _ addOn: AddOn, bundle: AddOnBundle, record: AddOnRecord, live: [ObjectAddress: JSONValue]
   ) throws(AddOnError) {

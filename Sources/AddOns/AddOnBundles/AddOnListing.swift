@@ -8,7 +8,7 @@ public struct AddOnListing: Sendable {
 
   public init() {}
 
-  /// Adds an add-on. `failure` describes why an enabled add-on is unhealthy.
+  /// `failure` describes why an enabled add-on is unhealthy.
   public mutating func add(_ addOn: AddOn, record: AddOnRecord?, failure: String?) {
     let state = record?.state ?? .disabled
     let health = state != .enabled ? "-" : failure == nil ? "healthy" : "unhealthy"

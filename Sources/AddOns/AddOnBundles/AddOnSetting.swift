@@ -52,7 +52,6 @@ extension AddOn {
     return choices
   }
 
-  /// Returns the user's settings, with defaults for the unset ones.
   public func effectiveSettings(with choices: [String: String]) -> [String: String] {
     Dictionary(
       uniqueKeysWithValues: settings.map { ($0.name, choices[$0.name] ?? $0.defaultValue) })

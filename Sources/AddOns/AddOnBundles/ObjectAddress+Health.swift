@@ -2,7 +2,7 @@ public import JSON
 public import KubeClientCore
 
 extension ObjectAddress {
-  /// Returns why the object is unhealthy. `object` is nil if it does not exist.
+  /// `object` is nil if it does not exist.
   public func unhealthyReason(of object: JSONValue?) -> String? {
     guard let object else { return "\(self) is missing" }
     guard object["metadata"]?["deletionTimestamp"]?.string == nil else {

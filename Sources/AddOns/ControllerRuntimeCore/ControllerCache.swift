@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// It includes the controller's own creations and updates before the watch reports them, so that
 /// they are not repeated. A deletion is included only when the watch reports it.
 public struct ControllerCache: Sendable {
-  /// An object before and after a change.
   public typealias Change = (old: StoredObject?, new: StoredObject?)
 
   public private(set) var view: ClusterView
@@ -25,14 +24,13 @@ public struct ControllerCache: Sendable {
     view.objects(collection.storeKind, in: namespace).map { .object($0.json) }
   }
 
-  /// Returns the named object. The namespace defaults to the collection's namespace.
+  /// The namespace defaults to the collection's namespace.
   public func object(
     of collection: FollowedCollection, named name: String, in namespace: String? = nil
   ) -> JSONValue? {
     view[collection.key(of: name, in: namespace)].map { .object($0.json) }
   }
 
-  /// Returns the objects of a collection whose controller is `owner`.
   public func objects(of collection: FollowedCollection, controlledBy owner: JSONValue)
     -> [JSONValue]
   {
@@ -97,7 +95,7 @@ extension FollowedCollection {
         plural: address(of: "").plural, isNamespaced: true)
   }
 
-  /// Returns the key of the named object. The namespace defaults to the collection's namespace.
+  /// The namespace defaults to the collection's namespace.
   public func key(of name: String, in namespace: String? = nil) -> ObjectKey {
     ObjectKey(storeKind, namespace: address(of: name, in: namespace).namespace ?? "", name: name)
   }

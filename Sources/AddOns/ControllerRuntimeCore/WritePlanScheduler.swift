@@ -45,7 +45,7 @@ struct WritePlanScheduler: Sendable {
     return (started, states.values.compactMap(\.retryTime).filter { $0 > now }.min())
   }
 
-  /// Records the end of a plan. Returns whether its key must be reconciled again.
+  /// Returns whether the plan's key must be reconciled again.
   mutating func endPlan(
     _ subject: String, of key: WorkKey, hasFailed: Bool, now: Instant, random: inout PRNG
   ) -> Bool {

@@ -46,8 +46,7 @@ struct CredentialVault: Sendable {
     return credentials
   }
 
-  /// Removes an entry. Returns true for exactly one of the concurrent callers, across all API
-  /// servers.
+  /// Returns true for exactly one of the concurrent callers, across all API servers.
   func remove(_ secret: String) async throws -> Bool {
     let request = DeleteRangeRequest(key: storeKey(of: secret), prevKv: true)
     guard let entry = try await store.deleteRange(request).prevKvs.first else { return false }

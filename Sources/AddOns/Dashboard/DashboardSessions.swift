@@ -26,8 +26,8 @@ struct DashboardSessions: Sendable {
     quota = SessionQuota(store: store)
   }
 
-  /// Creates a sign-in link. Every authenticated user may do so, because a link grants only that
-  /// user's permissions.
+  /// Every authenticated user may create a sign-in link, because a link grants only that user's
+  /// permissions.
   func createLink(_ context: DashboardRequest) async throws -> APIResponse {
     guard context.user != .anonymous else {
       throw Self.unauthorizedStatus("authentication is required to create a sign-in link")

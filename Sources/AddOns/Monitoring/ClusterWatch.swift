@@ -47,7 +47,6 @@ final class ClusterWatch {
     setWatchedPaths([])
   }
 
-  /// Renders the `kube_*` metrics.
   func renderStateMetrics(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
     computeOnWorker(StateMetrics.renderMetrics) { completion(.success(ScrapeResponse($0))) }
   }
@@ -104,7 +103,6 @@ final class ClusterWatch {
     scheduleDiscovery()
   }
 
-  /// Logs the problems, and records them as Events.
   func report(_ problems: [DiscoveryProblem]) {
     guard !problems.isEmpty else { return }
     for problem in problems { logger.warn(problem.message, ["object": problem.object]) }

@@ -14,7 +14,7 @@ final class SeriesStoreHost {
   private let loop: EventLoop
   private let logger: Logger
 
-  /// The time limit for closing. The supervisor gives a process 10 s to exit.
+  /// The supervisor gives a process 10 s to exit.
   private static let closeTimeMax = Duration.seconds(5)
 
   init(_ settings: MonitorSettings, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
@@ -61,7 +61,7 @@ final class SeriesStoreHost {
     body(&host.core.writer)
   }
 
-  /// Returns a snapshot of the samples. Query it on a worker thread, because it reads files.
+  /// Query the snapshot on a worker thread, because it reads files.
   func snapshot() -> StorageSnapshot {
     host.core.snapshot { [disk] path, range throws(DiskError) in
       try disk.read(path, offset: UInt64(range.lowerBound), count: range.count)

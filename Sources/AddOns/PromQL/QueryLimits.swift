@@ -14,7 +14,7 @@ public struct QueryLimits: Sendable {
   public static let times: ClosedRange<Int64> = -1_000_000_000_000_000...1_000_000_000_000_000
 
   static let textBytesMax = 256 << 10
-  /// The maximum nesting depth. Each operator, call and pair of parentheses is one level.
+  /// Each operator, call and pair of parentheses is one level.
   static let depthMax = 200
   /// The maximum total number of instructions in the regular expressions of all selectors.
   static let patternSizeMax = 500_000

@@ -6,9 +6,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
 
   /// v1 controllers (`memory`, `cpu`, `pids`, ...) and where each is mounted.
   public let controllerMounts: [String: String]
-  /// Where the v2 tree is mounted.
   public let unifiedMount: String?
-  /// Controllers that the v2 tree offers.
   public let unifiedControllers: [String]
   /// The group of this process in each v1 controller's tree, and in v2 under the empty name.
   public let ownGroups: [String: String]
@@ -34,7 +32,6 @@ public struct CgroupHierarchy: Hashable, Sendable {
     return nil
   }
 
-  /// The reason why a v2 controller could not be enabled for a cgroup.
   public struct DelegationFailure: Error, Hashable, Sendable {
     public let controller: String
     /// The cgroup.subtree_control file that does not list the controller.

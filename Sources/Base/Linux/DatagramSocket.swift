@@ -47,7 +47,7 @@ public struct DatagramSocket: ~Copyable {
     return socket
   }
 
-  /// Sends one datagram. Throws `wouldBlock` if the kernel's buffer is full.
+  /// Throws `wouldBlock` if the kernel's buffer is full.
   public func send(_ bytes: Bytes, to peer: SocketAddress) throws(Errno) {
     var system = peer.system
     let outcome = unsafe bytes.withUnsafeBytes {

@@ -7,7 +7,7 @@ internal import CLinux
 /// It follows no symbolic link and crosses no mount point, even while the tree changes. Names need
 /// not be UTF-8, and the tree may be deeper than the maximum path length.
 public enum DirectoryWalk {
-  /// One directory entry. It is valid only during its visit.
+  /// An entry is valid only during its visit.
   public struct Entry {
     public let status: FileStatus
     fileprivate let directory: Int32

@@ -2,7 +2,6 @@ internal import CLinux
 
 /// Reports when files in directories are written and closed, moved in or removed, inotify(7).
 public struct DirectoryWatch: ~Copyable {
-  /// Identifies one watched directory.
   public struct WatchID: Hashable, Sendable {
     let number: Int32
   }

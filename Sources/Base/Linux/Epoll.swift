@@ -2,7 +2,6 @@ internal import CLinux
 
 /// Level-triggered readiness of many descriptors, epoll(7).
 public struct Epoll: ~Copyable {
-  /// The events that a descriptor is ready for, or is watched for.
   public struct Readiness: OptionSet, Hashable, Sendable {
     public let rawValue: UInt32
 
@@ -16,7 +15,6 @@ public struct Epoll: ~Copyable {
     public static let failed = Readiness(rawValue: 0x008)
     /// Both directions are closed. It is always reported.
     public static let hungUp = Readiness(rawValue: 0x010)
-    /// The peer will send no more data.
     public static let peerClosed = Readiness(rawValue: 0x2000)
     /// A flag that can be requested but is never returned. Each event is reported once, even if the
     /// descriptor stays ready.
@@ -142,7 +140,6 @@ public struct Signal: Hashable, Comparable, Sendable {
     precondition(outcome == 0, "a thread can signal itself")
   }
 
-  /// Converts signals to the kernel's signal mask.
   static func mask(_ signals: [Signal]) -> UInt64 {
     signals.reduce(0) { $0 | 1 << UInt64($1.number - 1) }
   }

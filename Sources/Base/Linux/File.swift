@@ -44,7 +44,6 @@ public struct FileStatus: Hashable, Sendable {
   public let inode: UInt64
   /// The size in bytes.
   public let size: UInt64
-  /// The disk space that the file uses, in bytes.
   public let allocatedBytes: UInt64
   /// The modification time, in nanoseconds since 1970.
   public let modifiedNanoseconds: Int64
@@ -118,7 +117,6 @@ public enum Files {
     _ = try checkErrno(unsafe clinux_rename(clinux_at_cwd, source, target))
   }
 
-  /// Renames a file. Both paths are relative to the directory.
   public static func rename(
     _ source: String, to target: String, in directory: borrowing FileDescriptor
   ) throws(Errno) {
@@ -139,7 +137,6 @@ public enum Files {
     _ = try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 0))
   }
 
-  /// Removes a directory, which must be empty.
   public static func removeDirectory(_ path: String) throws(Errno) {
     _ = try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 1))
   }

@@ -64,7 +64,6 @@ public struct FileDescriptor: ~Copyable, Sendable {
     }
   }
 
-  /// Reads from the current position to the end of the file.
   public borrowing func readToEnd() throws(Errno) -> Bytes {
     var buffer = ByteBuffer()
     while true {
@@ -113,7 +112,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
   /// Calls fsync(2). For a directory, this makes its entries durable.
   public borrowing func sync() throws(Errno) { _ = try checkErrno(clinux_fsync(rawValue)) }
 
-  /// Preallocates space. Throws `Errno.notSupported` if the file system cannot.
+  /// Throws `Errno.notSupported` if the file system cannot preallocate space.
   public borrowing func allocate(from offset: UInt64, count: UInt64) throws(Errno) {
     _ = try checkErrno(clinux_allocate(rawValue, Int64(offset), Int64(count)))
   }
@@ -177,7 +176,6 @@ public struct Pipe: ~Copyable {
   /// open.
   public consuming func takeReader() -> FileDescriptor { reader }
 
-  /// Returns the write end and closes the read end.
   public consuming func takeWriter() -> FileDescriptor { writer }
 }
 

@@ -27,7 +27,7 @@ public struct FrameSocket: ~Copyable {
 
   public func send(_ frame: Bytes) throws(Errno) { _ = try descriptor.writeSome(frame) }
 
-  /// Returns the next frame. Throws `wouldBlock` if none is pending.
+  /// Throws `wouldBlock` if no frame is pending.
   public func receive() throws(Errno) -> Bytes { try descriptor.read(Self.frameBytesMax) }
 }
 

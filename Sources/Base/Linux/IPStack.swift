@@ -8,7 +8,7 @@ public enum IPStack {
   /// The IP families that the kernel supports. It may have been booted without IPv6.
   public static var families: [IPFamily] { Files.exists(ipv6Directory) ? [.v4, .v6] : [.v4] }
 
-  /// Enables IP forwarding. Returns true if it was disabled before.
+  /// Returns true if forwarding was disabled before.
   @discardableResult
   public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
     let path =

@@ -20,7 +20,6 @@ public enum Machine {
   /// The number of processors that this process may run on.
   public static var processorCount: Int { Int(clinux_processors()) }
 
-  /// The size of a memory page in bytes.
   public static var pageBytes: Int { Int(clinux_page_bytes()) }
 
   /// Returns the kernel's random boot ID, which changes on every boot; see proc_sys_kernel(5).
@@ -109,7 +108,7 @@ public enum Machine {
     unsafe clinux_crc32c_instruction()
   }
 
-  /// Enables hardware checksums if they are available. Call it before starting threads.
+  /// Call this before starting threads.
   public static func enableHardwareChecksums() {
     // Safety: no other thread reads it yet.
     unsafe CRC32C.acceleratedStep = hardwareChecksumStep

@@ -68,7 +68,6 @@ public enum Namespaces {
     try withNamespace(.network, at: path, body)
   }
 
-  /// Moves the calling thread to a pinned network namespace.
   public static func enter(network path: String) throws(Errno) {
     try enter(Files.open(path, .read), .network)
   }

@@ -158,7 +158,6 @@ public struct Process: Sendable, Hashable {
     return reaped == 0 ? nil : ProcessExit(status: status)
   }
 
-  /// Waits for the child to exit and reaps it.
   public func wait() throws(Errno) -> ProcessExit {
     var status: Int32 = 0
     _ = try checkErrno(unsafe clinux_wait(pid, 1, &status))

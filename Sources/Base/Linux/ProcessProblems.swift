@@ -19,7 +19,7 @@ public enum ProcessProblems {
   private static let countMax = 10
   private static let fieldBytesMax = 800
 
-  /// Creates the file. Call it when the process starts, so that the descriptor has a low number.
+  /// Call this when the process starts, so that the descriptor has a low number.
   public static func createFile() { _ = storage }
 
   /// Replaces the problems of one part of the process. Any thread may call it.
@@ -37,7 +37,7 @@ public enum ProcessProblems {
     }
   }
 
-  /// Returns the problems of a process. A process from an earlier release reports none.
+  /// A process from an earlier release reports no problems.
   public static func read(pid: Int32) -> [OperationalProblem] {
     let path = (3..<descriptorsMax).lazy.map { "/proc/\(pid)/fd/\($0)" }.first {
       (try? Files.linkTarget($0))?.hasPrefix(bytes: "/memfd:" + fileName) == true

@@ -25,7 +25,6 @@ public struct ProcessStatus: Hashable, Sendable {
   /// The kernel's PF_FORKNOEXEC: forked, and no exec since.
   private static let forkedFlag: Int64 = 0x40
 
-  /// Whether the process has exited but has not been reaped.
   public var isZombie: Bool { state == "Z" || state == "X" }
 
   public static func read(pid: Int32) throws(Errno) -> ProcessStatus? {

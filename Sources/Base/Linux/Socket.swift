@@ -139,7 +139,6 @@ public struct Socket: ~Copyable {
 public struct OutputQueueSize: Hashable, Sendable {
   /// All bytes that the peer has not acknowledged, including unsent bytes.
   public let unacknowledged: Int
-  /// The bytes that are not yet sent because of flow control or congestion.
   public let unsent: Int
 
   public init(unacknowledged: Int, unsent: Int) {
@@ -150,9 +149,7 @@ public struct OutputQueueSize: Hashable, Sendable {
 
 /// The address families whose clients a listener on a wildcard address accepts.
 public enum ListeningFamilies: Hashable, Sendable {
-  /// Clients over IPv4 and IPv6.
   case both
-  /// Only clients of the listening address's family.
   case addressFamilyOnly
 }
 

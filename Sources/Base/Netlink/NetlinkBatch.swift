@@ -4,7 +4,6 @@ public import Base
 /// buffer, so no allocation is needed per entry.
 public struct NetlinkBatch: Sendable {
   private var writer = NetlinkWriter()
-  /// The number of requests.
   public private(set) var count = 0
 
   public init() {}
@@ -16,7 +15,7 @@ public struct NetlinkBatch: Sendable {
     add(type: request.type, flags: request.flags) { $0.buffer.write(request.payload) }
   }
 
-  /// Adds a request. `payload` writes the header of its family and then its attributes.
+  /// `payload` writes the header of the request's family and then its attributes.
   public mutating func add(
     type: UInt16, flags: NetlinkMessage.Flags = [], _ payload: (inout NetlinkWriter) -> Void
   ) {

@@ -7,7 +7,7 @@ public import Base
 public struct NetlinkMessage: Equatable, Sendable {
   public var type: UInt16
   public var flags: Flags
-  /// The sequence number. A reply has the same number as its request.
+  /// A reply has the same number as its request.
   public var sequence: UInt32 = 0
   /// The fixed header of the message's family, followed by attributes.
   public var payload: Bytes
@@ -70,7 +70,6 @@ public struct NetlinkMessage: Equatable, Sendable {
     return messages
   }
 
-  /// Reads the attributes that follow the family's header.
   public func attributes(after headerBytes: Int) throws(NetlinkError) -> [NetlinkAttribute] {
     guard payload.count >= headerBytes else { throw .malformed }
     return try NetlinkAttribute.decodeAll(in: payload.dropFirst(headerBytes))

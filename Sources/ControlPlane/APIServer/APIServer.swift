@@ -159,7 +159,6 @@ public final class APIServer {
     }
   }
 
-  /// Starts to fill the watch cache.
   public func start() {
     host.core.crashContext.reportCrashes()
     host.enqueue(.start)

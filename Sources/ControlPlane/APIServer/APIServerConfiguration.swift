@@ -65,7 +65,7 @@ public struct TokenKeys: Sendable {
     self.verifier = verifier
   }
 
-  /// Signs or verifies a token. It can be called on any thread.
+  /// Can be called on any thread.
   func perform(_ token: TokenOperation) -> ShellResponse {
     switch token {
     case .verify(let token):

@@ -13,7 +13,7 @@ public struct AuditFile: Sendable {
 
   private static let standardOutput = "-"
 
-  /// Creates the file and its directory if they are missing. The path `-` means standard output.
+  /// The path `-` means standard output.
   public init(path: String, _ rotation: AuditRotation) throws(Errno) {
     self.path = path
     self.rotation = rotation

@@ -7,7 +7,6 @@ public protocol DashboardService: Sendable {
   /// Returns the request with the credentials of its session, or throws 401.
   func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest
 
-  /// Handles a request for a path below `/page`.
   func handle(_ request: DashboardRequest) async -> APIResponse
 }
 
@@ -57,7 +56,6 @@ final class DashboardRequestRunner {
     return true
   }
 
-  /// Serves a request that the core has handed over.
   func serveRequest(_ id: RequestID, _ request: DashboardRequest) {
     runTask(for: id) { service async throws(APIStatus) -> APIResponse in
       await service.handle(request)

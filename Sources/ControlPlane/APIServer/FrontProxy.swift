@@ -44,7 +44,7 @@ final class FrontProxy {
       headTimeout: call.timeout, handler: handler)
   }
 
-  /// Sends one or more calls concurrently. `completion` receives the outcomes in the same order.
+  /// `completion` receives the outcomes in the order of the calls.
   func sendAll(_ calls: [ExtensionCall], completion: @escaping ([OutboundCall.Outcome]) -> Void) {
     var outcomes = [OutboundCall.Outcome?](repeating: nil, count: calls.count)
     func record(_ outcome: OutboundCall.Outcome, at index: Int) {

@@ -51,7 +51,6 @@ final class GzipResponseCompressor {
     self.notifyCore = notifyCore
   }
 
-  /// Runs `body` as soon as no response is pending.
   func whenIdle(_ body: @escaping () -> Void) {
     if responses.isEmpty { body() } else { onIdle = body }
   }

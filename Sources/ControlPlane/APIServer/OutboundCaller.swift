@@ -29,8 +29,8 @@ final class OutboundCaller {
     self.loop = loop
   }
 
-  /// Sends the calls concurrently. `completion` receives the outcomes in the same order, and is
-  /// never called synchronously.
+  /// `completion` receives the outcomes in the order of the calls, and is never called
+  /// synchronously.
   func sendAll(_ calls: [OutboundCall], completion: @escaping ([OutboundCall.Outcome]) -> Void) {
     guard !calls.isEmpty else { return loop.submitLocally { completion([]) } }
     var outcomes = [OutboundCall.Outcome?](repeating: nil, count: calls.count)

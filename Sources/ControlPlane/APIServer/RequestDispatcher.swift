@@ -24,7 +24,6 @@ final class RequestDispatcher {
   private var requests: [RequestID: Request] = [:]
   private var isProgressCheckScheduled = false
 
-  /// A request whose response is not complete yet.
   private struct Request {
     let stream: HTTPStreamID
     let method: String

@@ -18,7 +18,6 @@ final class RequestMetrics {
   private var longRunningCount = 0
   var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
-  /// The attributes of one request at the end of its response.
   struct RequestSample {
     let method: String
     let info: RequestInfo?

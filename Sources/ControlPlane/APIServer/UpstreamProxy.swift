@@ -49,7 +49,6 @@ final class UpstreamProxy {
     self.logger = logger
   }
 
-  /// Forwards a client's request to a node agent, and relays the response or the failure.
   func forwardRequest(_ id: RequestID, _ request: AgentRequest) {
     guard let agentTLS else {
       return respondWithInternalError(
@@ -72,7 +71,6 @@ final class UpstreamProxy {
       agent: request)
   }
 
-  /// Forwards a client's request to a pod, and relays the response or the failure.
   func forwardRequest(_ id: RequestID, _ request: ProxyRequest) {
     let pod = request.destination
     guard let address = Self.endpoint(pod.address, pod.port) else {
@@ -94,8 +92,6 @@ final class UpstreamProxy {
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
   }
 
-  /// Forwards a client's request to an extension API server, and relays the response or the
-  /// failure.
   func forwardRequest(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
     do throws(FrontProxy.SetupError) {
       streams[id] = ProxiedRequest(

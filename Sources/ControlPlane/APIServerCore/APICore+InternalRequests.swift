@@ -19,7 +19,6 @@ extension APICore {
     emit(.callShell(id, request))
   }
 
-  /// Starts the internal requests that are due.
   mutating func startInternalRequests() {
     guard !isStopping else { return }
     checkExtensions()
@@ -48,7 +47,6 @@ extension APICore {
 }
 
 extension ShellResponse {
-  /// The outcomes of the calls of an internal request.
   var outcomes: [OutboundCall.Outcome] {
     switch self {
     case .called(let outcomes): outcomes

@@ -94,7 +94,6 @@ public struct APICore: Core, Sendable {
     case ended
   }
 
-  /// The purpose of a pending store call.
   enum StoreCallPurpose: Sendable {
     case list
     case freshness([RequestID])
@@ -130,7 +129,6 @@ public struct APICore: Core, Sendable {
   var internalRequests: [RequestID: InternalRequest] = [:]
   var internalIDCount: UInt64 = 0
   var hub = APIWatchHub()
-  /// The large lists that are being streamed.
   var lists = ListStreams()
   private var stalled = StalledResponses()
   var exchanges: [RequestID: RequestState] = [:]
@@ -262,7 +260,6 @@ public struct APICore: Core, Sendable {
   /// Whether the request has no response yet. Checks only the key, to avoid copying the exchange.
   func isAwaitingResponse(_ id: RequestID) -> Bool { exchanges.keys.contains(id) }
 
-  /// Discards the state of a streamed response.
   private mutating func closeStream(_ id: RequestID) {
     stalled.stopTracking(id)
     hub.removeWatch(id)
@@ -347,7 +344,7 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  /// Aborts stalled streams. Their clients can resume from where they stopped.
+  /// The clients of these streams can resume from where they stopped.
   private mutating func abortStalledStreams() {
     for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
       closeStream(id)
@@ -370,7 +367,6 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  /// Performs the cache's next action, and propagates its changes.
   private mutating func perform(_ next: WatchCache.Action?) {
     switch next {
     case .list(let request, let page):

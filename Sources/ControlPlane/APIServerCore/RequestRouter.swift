@@ -9,7 +9,6 @@ struct ServerContext: Sendable {
   /// Every API object, up to `revision`.
   let view: ClusterView
   let revision: Int64
-  /// Whether the view is populated.
   let isReady: Bool
   let settings: APISettings
   let now: WallTime
@@ -17,7 +16,6 @@ struct ServerContext: Sendable {
   /// The RBAC rules at `revision`.
   let access: RBACIndex
   let tokens: TokenCache
-  /// Nil if no OIDC issuer is configured.
   let issuerKeys: OIDCKeyCache?
   let labels: ObjectLabelIndex
   let extensions: ExtensionAPIs
@@ -36,7 +34,6 @@ public struct APISettings: Equatable, Sendable {
   public var tokenKeys: Bytes?
 
   public var hasBootstrapTokens = false
-  /// The issuer whose ID tokens are accepted.
   @IndirectOptional public var oidc: OIDCSettings?
 
   /// Whether pods must run as existing service accounts. See `ObjectRegistry`.

@@ -15,7 +15,6 @@ public struct RequestState: Sendable {
   public var user: UserInfo?
   /// The authenticated user. It differs from `user` during impersonation.
   @IndirectOptional var requester: UserInfo?
-  /// Whether flow control has classified the request.
   var isClassified = false
   public var isAuthorized = false
   /// Whether the view contains every write that any API server acknowledged before the request
@@ -33,7 +32,6 @@ public struct RequestState: Sendable {
   @IndirectOptional public var lastResult: StoreCallResult?
   /// The values of the response's `Warning` headers (RFC 7234 §5.5, code 299), whatever its status.
   public var warnings: [String] = []
-  /// The annotations that admission adds to the audit log.
   var auditAnnotations: [String: String] = [:]
   /// The state of the webhook calls. Nil in a cluster without webhooks and policies.
   @IndirectOptional var admission: AdmissionProgress?
@@ -41,7 +39,6 @@ public struct RequestState: Sendable {
   var pendingShellRequest: ShellRequest?
   /// Whether the request is a store health check, for which a store error or timeout is a result.
   var probesStore = false
-  /// The progress of a collection deletion.
   @IndirectOptional var deletion: CollectionDeletion?
   /// The progress of a multi-step request, as defined by its handler.
   public var progress = 0
@@ -86,7 +83,6 @@ public struct RequestState: Sendable {
 
   public enum StoreCallResult: Hashable, Sendable {
     case range(RangeResponse)
-    /// The requested revision has been compacted.
     case compacted
     case shell(ShellResponse)
     /// The reason why a store read failed. Only health checks receive it.
@@ -184,7 +180,6 @@ public enum ShellRequest: Equatable, Sendable {
   /// Creates a token with exactly these claims (RFC 7519), signed with ES256 and the service
   /// account key.
   case sign(claims: Bytes)
-  /// Renders the shell's metrics for `/metrics`.
   case metrics
   /// Fetches the resource usage of these agents' nodes and pods.
   case usage([AgentRequest])

@@ -29,7 +29,7 @@ extension KindRules {
 
   private static let adminLabel = "resource.kubernetes.io/admin-access"
 
-  /// Sets the defaults of `spec`. Returns whether any was missing.
+  /// Returns whether any default was missing.
   private static func defaultResourceClaim(_ holder: inout JSONObject) -> Bool {
     func fill(_ request: inout ResourceV1.DeviceSubRequest) {
       requestDefaults.apply(to: &request.json)

@@ -12,9 +12,7 @@ public struct KindRules: Sendable {
   var name: @Sendable (String) -> [String] = NameSyntax.validateSubdomain
   /// Sets default values. It is idempotent.
   public var defaults: @Sendable (inout JSONObject) -> Void = { _ in }
-  /// Mutates or rejects a new object.
   public var admission: @Sendable (inout JSONObject) -> Rejection? = { _ in nil }
-  /// Mutates or rejects a new object, based on other objects in the cluster.
   public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> Rejection? = { _, _ in
     nil
   }
@@ -27,7 +25,6 @@ public struct KindRules: Sendable {
   public var newStatus: @Sendable (inout JSONObject) -> Void = { _ in }
   /// Validates everything except the metadata.
   var content: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
-  /// Validates the rules that apply only to a new object.
   var newContent: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
   /// Validates an update. The arguments are the new object, and the old one with defaults applied.
   var update: @Sendable (inout Validator, JSONObject, JSONObject) -> Void = { _, _, _ in }

@@ -36,7 +36,6 @@ extension ClusterView {
     }
   }
 
-  /// The compare that failed.
   public struct CompareFailure: Error, Hashable, Sendable {
     public let expectation: ObjectTransaction.Precondition
   }

@@ -22,7 +22,6 @@ public struct ClusterView: Sendable {
   /// The names of the Nodes that are known to be unresponsive without reading a clock: the agent's
   /// heartbeat key has expired, or the kubelet's Ready condition is Unknown.
   public private(set) var unresponsiveNodes: Set<String> = []
-  /// The compiled admission webhooks and policies in the view.
   @Indirect public private(set) var admission = AdmissionRules()
   /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
   /// other lookup, so a decision that relies on an object being absent must check here too.
@@ -145,7 +144,6 @@ public struct ClusterView: Sendable {
     }
   }
 
-  /// Returns the API objects that have an owner reference to this uid.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
     recordingVisits(indexes.byOwner[uid]?.items[...])
   }
@@ -205,7 +203,7 @@ public struct ClusterView: Sendable {
     return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
   }
 
-  /// Returns whether any object of a kind matches. Stops at the first match.
+  /// Stops at the first match.
   public func contains(_ kind: Kind, where matches: (StoredObject) -> Bool) -> Bool {
     !firstObjects(1, among: slice(of: kind, in: nil), where: matches).isEmpty
   }

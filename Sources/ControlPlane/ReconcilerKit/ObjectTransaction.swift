@@ -15,7 +15,6 @@ public struct ObjectTransaction: Hashable, Sendable {
   /// The writes that can be rebased. Each also has its entries in `compares` and `writes`.
   public var sharedUpdates: [SharedUpdate] = []
 
-  /// The warnings and audit annotations from admission.
   public var notes = AdmissionNotes()
 
   /// Each is returned to the client in a `Warning` header, even if the write is rejected later.
@@ -78,7 +77,6 @@ public struct ObjectTransaction: Hashable, Sendable {
     self.writes = writes
   }
 
-  /// Adds a compare unless it is already present.
   public mutating func addCompare(_ compare: Precondition) {
     if !compares.contains(compare) { compares.append(compare) }
   }

@@ -33,21 +33,19 @@ public struct ReconcilePlan: Equatable, Sendable {
 
   public static let nothing = ReconcilePlan()
 
-  /// Returns a plan that only waits until the view is synced to a revision.
   public static func waiting(for revision: Int64) -> ReconcilePlan {
     var plan = ReconcilePlan()
     plan.awaitedRevision = revision
     return plan
   }
 
-  /// Returns a plan that only requests the resource usage of pods.
   public static func requestingUsage(_ request: UsageRequest) -> ReconcilePlan {
     var plan = ReconcilePlan()
     plan.usageRequest = request
     return plan
   }
 
-  /// Returns a plan that only runs an external call. A key has at most one call in flight.
+  /// A key has at most one external call in flight.
   public static func running(_ externalCall: ExternalCall) -> ReconcilePlan {
     var plan = ReconcilePlan()
     plan.externalCall = externalCall
@@ -91,7 +89,6 @@ public struct Guard: Hashable, Sendable {
     self.init(key: key, revision: .modified(modRevision))
   }
 
-  /// Requires that the object has not changed since it was read.
   public static func unchanged(_ object: StoredObject) -> Guard {
     Guard(key: object.key, modRevision: object.modRevision)
   }

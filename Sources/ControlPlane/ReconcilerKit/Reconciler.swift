@@ -23,7 +23,6 @@ public protocol Reconciler: Sendable {
   /// The field manager that owns the fields it writes. As in Kubernetes, this is the program's
   /// name.
   var fieldManager: String { get }
-  /// The collections that the reconciler watches and reads.
   var collections: [KeyCollection] { get }
   /// Returns the keys to reconcile after an object was added (`old` is nil), updated or deleted
   /// (`new` is nil). Both versions are passed, because each may refer to different objects. `view`
@@ -58,7 +57,6 @@ extension Reconciler {
 
   public func makeIndex(of view: ClusterView) -> (any ViewIndex)? { nil }
 
-  /// By default, a rejection is not reported on any object.
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan { .nothing }
@@ -102,7 +100,6 @@ public struct PlanContext: Sendable {
   public var savedState: (any Sendable)?
   /// The reconciler's index, if the runtime maintains one. It is retained even if the plan fails.
   public var index: (any ViewIndex)?
-  /// The information that the registry passes to admission webhooks and policies.
   @Indirect public var admission = AdmissionContext()
   /// The last pod that the registry created for this plan, cached to prepare its replicas faster.
   @IndirectOptional public var lastPreparedPod: PreparedPod?

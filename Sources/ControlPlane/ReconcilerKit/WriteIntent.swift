@@ -11,9 +11,7 @@ public enum WriteIntent: Hashable, Sendable {
   case create(Kind, JSONObject)
   /// Updates everything except the status. Fails if the object has changed since `from` was read.
   case update(from: StoredObject, to: JSONObject)
-  /// Updates only the status.
   case updateStatus(from: StoredObject, to: JSONObject)
-  /// Updates only the fields that belong to the subresource.
   case updateSubresource(from: StoredObject, to: JSONObject, Subresource)
   /// Binds a pod to a node and sets its PodScheduled condition.
   case bind(pod: StoredObject, node: String)
@@ -30,7 +28,6 @@ public enum WriteIntent: Hashable, Sendable {
   /// Removes a key that is not an API object, or whose value is unreadable.
   case remove(StoredObject)
 
-  /// The kind of the API object that is written, or nil for any other key.
   public var objectKind: Kind? {
     switch self {
     case .create(let kind, _): kind

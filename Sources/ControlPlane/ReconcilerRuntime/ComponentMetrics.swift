@@ -31,7 +31,7 @@ public final class ComponentMetrics: Sendable {
     }
   }
 
-  /// Renders the metrics. May be called from any thread.
+  /// May be called from any thread.
   public func render(_ status: ComponentStatus, now: Instant) -> String {
     latest.withLock { $0 = Snapshot(status: status, now: now) }
     return registry.render()

@@ -28,7 +28,7 @@ public final class ComponentProcess {
   public typealias RunExternalCall = (ExternalCall, @escaping (ExternalCall.Outcome) -> Void) ->
     Void
 
-  /// Creates the process. `leaseFile` stores the election lease ID across restarts.
+  /// `leaseFile` stores the election lease ID across restarts.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
     logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
@@ -67,7 +67,6 @@ public final class ComponentProcess {
   /// The current metrics in Prometheus text format.
   public var metricsPage: String { metrics.render(status, now: Machine.now()) }
 
-  /// The reasons for which the component is not ready.
   public var notReadyReasons: [String] {
     let unsynced = status.informers.filter { !$0.isReady }
     return unsynced.map { "the informer for \($0.collection.prefix.text) has not synced yet" }

@@ -4,7 +4,6 @@ public import JSON
 /// needs, and preserves an administrator's changes to the earlier version's roles.
 public struct CertificateRolesMerge {
   let defaults: [JSONValue]
-  /// The default roles that the earlier version installed.
   let previousDefaults: [JSONValue]
 
   public init(defaults: [JSONValue], previousDefaults: [JSONValue]) {

@@ -28,7 +28,6 @@ public struct ReconcilerStatus: Equatable, Sendable {
 
   /// Totals since the process started.
   public struct Counters: Equatable, Sendable {
-    /// Keys added to the work queue.
     public var adds: UInt64 = 0
     /// Plans that failed and were requeued.
     public var retries: UInt64 = 0
@@ -41,7 +40,6 @@ public struct ReconcilerStatus: Equatable, Sendable {
     public var fenceFailures: UInt64 = 0
     /// Txns that the store rejected with an error, such as no space.
     public var storeErrors: UInt64 = 0
-    /// Txns with an unknown outcome.
     public var unknownOutcomes: UInt64 = 0
     /// Steps that the registry rejected in admission or validation.
     public var rejections: UInt64 = 0

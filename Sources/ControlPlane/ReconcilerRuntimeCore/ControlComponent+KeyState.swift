@@ -13,7 +13,7 @@ public struct WaitingPlanTicket: Hashable, Sendable {
 /// The in-memory state that is carried from one plan of a key to the next.
 struct WorkKeyState: Sendable {
   var savedState: (any Sendable)?
-  /// The usage request in flight. A key has at most one.
+  /// A key has at most one usage request in flight.
   var usageRequest: UsageRequest?
   var usageResponse: UsageResponse?
   var hasExternalCallInFlight = false

@@ -106,7 +106,6 @@ public struct ControlComponent: Core, Sendable {
   var view = ClusterView()
   /// The number of objects that the current plan has visited.
   let visitCount = Guarded(0)
-  /// Whether the process is a cold standby that has not won an election yet.
   var isInColdStandby: Bool
   var bufferedEvents = StandbyEventBuffer()
   /// When a write of this process last conflicted with another one while it was a standby.
@@ -129,7 +128,6 @@ public struct ControlComponent: Core, Sendable {
   var pipeline = WritePipeline()
   var quarantine: KeyQuarantine
   var warnings: [PendingWarning] = []
-  /// Whether a step is waiting for an event lease.
   var needsEventLease = false
   var pendingCalls: [StoreCallID: CallPurpose] = [:]
   var random: PRNG

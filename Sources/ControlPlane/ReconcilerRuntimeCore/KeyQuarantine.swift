@@ -41,7 +41,6 @@ struct KeyQuarantine: Sendable {
 }
 
 extension ControlComponent {
-  /// Attributes a crash from now on to this reconciler and key.
   mutating func recordCrashAttribution(_ key: WorkKey, in index: Int) {
     guard let crashContext = configuration.crashContext else { return }
     view.reader = (runners[index].name, crashContext)

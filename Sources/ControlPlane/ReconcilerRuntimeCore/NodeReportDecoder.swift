@@ -98,7 +98,6 @@ enum NodeReportDecoder {
     }
   }
 
-  /// Shortens a message, or each of a list of messages.
   private static func truncatedMessage(_ value: JSONValue) -> JSONValue {
     if let elements = value.array { return .array(elements.map(truncatedMessage)) }
     guard let text = value.string else { return value }

@@ -5,7 +5,6 @@ import ReconcilerKit
 
 /// The execution state of a plan while its steps are committed.
 struct PlanExecution: Sendable {
-  /// The steps that have not been sent yet.
   var steps: ArraySlice<Step>
   private(set) var order: ReconcilePlan.StepOrder
   let requeueAfter: Duration?

@@ -55,7 +55,6 @@ struct ReconcilerRunner: Sendable {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
 
-  /// Whether a key is queued and fewer than `commitsMax` transactions are in flight.
   func mayPlan(commitsMax: Int) -> Bool { isActive && queue.depth > 0 && inFlight < commitsMax }
 
   /// Whether no key is ready or due, and no write is in flight.
@@ -66,7 +65,6 @@ struct ReconcilerRunner: Sendable {
   // The next two methods are called for every reconciler in each step. They mutate the runner in
   // place, because access from outside would copy the whole value.
 
-  /// Removes and returns the next key, or nil if there is none or `mayPlan` is false.
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
     mayPlan(commitsMax: commitsMax) ? queue.dequeue() : nil
   }

@@ -5,10 +5,8 @@ public import Objects
 
 /// The reason why a key or its value cannot be decoded.
 public enum UndecodableObjectError: Error, Equatable, Sendable {
-  /// The key is not one that the control plane uses.
   case unknownKey
   case notJSON(JSONError.Reason, line: Int, column: Int)
-  /// The value is valid JSON, but not an object.
   case notAnObject
   /// The metadata does not identify the object that the key names.
   case wrongIdentity

@@ -108,7 +108,6 @@ public struct WritePipeline: Sendable {
     return chain
   }
 
-  /// Records the store's response to a transaction.
   public mutating func complete(_ ticket: TransactionTicket, with result: StoreResult) {
     for position in ticket.positions {
       guard var chain = chains[position.key], chain.id == position.chain else { continue }

@@ -144,7 +144,7 @@ extension ObjectRegistry {
     object = EmptyFieldRemover.removingEmptyFields(from: object, of: kind)
   }
 
-  /// Runs the built-in mutating admission. It is idempotent.
+  /// This is idempotent.
   private func runBuiltInMutatingAdmission(
     new object: inout JSONObject, _ kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ random: inout PRNG

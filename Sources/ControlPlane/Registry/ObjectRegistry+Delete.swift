@@ -63,7 +63,7 @@ extension ObjectRegistry {
 
   private static let immortalNamespaces = ["default", "kube-public", "kube-system"]
 
-  /// Sets the deletion timestamp. A second DELETE can only shorten the grace period.
+  /// A second DELETE can only shorten the grace period.
   private static func markDeletion(
     of old: StoredObject, in object: inout JSONObject, _ options: DeleteOptions, now: WallTime
   ) {

@@ -13,7 +13,6 @@ public import ReconcilerKit
 public struct ObjectRegistry: Sendable {
   /// The component name in Events (`source.component`).
   public var writer: String
-  /// The ranges for the addresses and node ports of Services.
   public var serviceRanges = ServiceRanges()
   /// Whether ServiceAccount admission runs for new pods. Must be false if no controller creates
   /// service accounts.

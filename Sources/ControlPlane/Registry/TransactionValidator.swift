@@ -11,7 +11,6 @@ public import ReconcilerKit
 /// additions (a status, a deletion timestamp). A stored object that already exceeds a limit can be
 /// written as long as it does not exceed it further.
 public enum TransactionValidator {
-  /// The maximum nesting depth of an API object.
   static let depthMax = 240
   /// The maximum length of a new object's key. Its name must fit in a URL when percent-encoded.
   static let keyBytesMax = 2048

@@ -9,7 +9,6 @@ import Linux
 extension FileDescriptor {
   static let chunkBytes = 64 << 10
 
-  /// Passes all bytes from the current offset to the end to `body`, in chunks.
   func forEachChunk(_ body: (Bytes) throws -> Void) throws {
     while case let chunk = try read(Self.chunkBytes), !chunk.isEmpty { try body(chunk) }
   }

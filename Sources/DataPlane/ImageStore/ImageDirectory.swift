@@ -91,7 +91,7 @@ public struct ImageDirectory: Sendable {
     return try file.read(min(Int(file.status().size), BlobDescriptor.documentBytesMax), at: 0)
   }
 
-  /// Creates the directories. They are private, because layers contain devices and setuid programs.
+  /// The directories are private, because layers contain devices and setuid programs.
   func createDirectories() throws(Errno) {
     for directory in [path, blobs, layers, directories, metadata, partial, holds, work] {
       try Files.makeDirectories(directory)
@@ -106,7 +106,6 @@ public struct ImageDirectory: Sendable {
     return value
   }
 
-  /// Changes the catalog under the lock, and writes it if it differs.
   func updateCatalog<Value>(_ change: (inout ImageCatalog) throws -> Value) throws -> Value {
     try withLock {
       let before = try readCatalog()

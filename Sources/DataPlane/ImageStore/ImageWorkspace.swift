@@ -71,7 +71,6 @@ final class ImageWorkspace: Sendable {
 }
 
 extension ImageDirectory {
-  /// Runs `body` with a new workspace, and removes the workspace afterwards.
   func withWorkspace<Value>(
     to action: String, _ body: (ImageWorkspace) throws -> Value
   ) throws(ImageError) -> Value {

@@ -7,7 +7,6 @@ struct LayerInstallation: Sendable {
   private let image: StoredImage
   private let workspace: ImageWorkspace
   private let catalog: ImageCatalog
-  /// The temporary path of each layer.
   private let temporaryPaths: [String]
 
   private var store: ImageDirectory { workspace.directory }

@@ -18,7 +18,6 @@ final class PartialBlob {
     self.file = file
   }
 
-  /// Resumes after the content that an earlier attempt left in the file.
   func resumeFromExistingContent() throws { try file.forEachChunk(addToHash) }
 
   func append(_ chunk: Bytes) throws(Errno) {

@@ -4,7 +4,6 @@ public struct ImageCollectionPolicy: Equatable, Sendable {
   public var highPercent: Int64 = 85
   /// The disk usage at which collection stops.
   public var lowPercent: Int64 = 80
-  /// The minimum time for which an image is kept after its last use.
   public var idleTimeMin = Duration.seconds(120)
 
   public init() {}

@@ -50,7 +50,6 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     version = digest.map { .digest($0) } ?? .tag(tag ?? "latest")
   }
 
-  /// The name without tag or digest.
   public var repository: String { registry + "/" + path }
 
   public var description: String {
@@ -60,7 +59,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Normalizes a registry host. Docker Hub has three host names.
+  /// Docker Hub has three host names.
   static func canonicalHost(registry: String) -> String {
     let host = registry.lowercased()
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? dockerHub : host

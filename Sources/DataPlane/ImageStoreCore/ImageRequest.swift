@@ -8,7 +8,6 @@ public struct ImageRequest: Hashable, Sendable {
   /// The contents of pull secrets, each a `.dockerconfigjson` or a `.dockercfg`, tried in order.
   public var secrets: [Bytes]
 
-  /// The image pull policy (core/v1 PullPolicy).
   public enum ImagePullPolicy: String, Sendable {
     case always = "Always"
     case ifNotPresent = "IfNotPresent"

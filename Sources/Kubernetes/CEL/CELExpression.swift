@@ -12,7 +12,7 @@ public struct CELExpression: Sendable {
   public let variables: Set<String>
   private let term: TypedNode
 
-  /// Compiles an expression. Throws all type errors, or the first syntax error.
+  /// Throws all type errors, or the first syntax error.
   public init(
     _ text: String, variables declared: [String: CELType] = [:],
     library: FunctionLibrary = .kubernetes

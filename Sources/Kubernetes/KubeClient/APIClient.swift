@@ -35,7 +35,6 @@ public struct APIClient: Sendable {
     self.loop = loop
   }
 
-  /// The kubeconfig context, which specifies the server and the default namespace.
   public var context: KubeconfigContext { route.context }
 
   /// Returns the response, whatever its status is.
@@ -112,7 +111,6 @@ public struct APIClient: Sendable {
     }
   }
 
-  /// Sends a body of this content type, and returns the body of a successful response.
   @discardableResult
   public func sendJSON(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
     async throws(APIFailure) -> JSONValue

@@ -20,7 +20,6 @@ public final class RemoteCommandSession: ChannelDelegate {
 
   /// Called whenever `isWritable` becomes true.
   public var onWritable: () -> Void = {}
-  /// Called with the container's standard output and standard error.
   public var onOutput: (Stream, Bytes) -> Void = { _, _ in }
 
   private var completion: ((Outcome) -> Void)?
@@ -32,7 +31,7 @@ public final class RemoteCommandSession: ChannelDelegate {
   /// A message that starts with this byte closes the stream that its second byte names.
   private static let closeStream: UInt8 = 255
 
-  /// Sends the request. `completion` is called once.
+  /// `completion` is called once.
   public init(_ path: String, client: APIClient, completion: @escaping (Outcome) -> Void) {
     self.completion = completion
     let upgrade: HeaderFields = [

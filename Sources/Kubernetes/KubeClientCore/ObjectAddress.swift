@@ -15,7 +15,6 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
     self.name = name
   }
 
-  /// Fails if the object lacks its API version, kind or name.
   public init?(of object: JSONValue) {
     guard let apiVersion = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let name = object["metadata"]?["name"]?.string
@@ -23,7 +22,6 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
     self.init(apiVersion, kind, namespace: object["metadata"]?["namespace"]?.string, name: name)
   }
 
-  /// Returns an object of this kind and name with the given additional fields.
   public func makeObject(_ fields: JSONValue = [:]) -> JSONValue {
     var metadata = JSONObject()
     metadata["name"] = .string(name)

@@ -15,7 +15,6 @@ public enum AppArmorAnnotation {
     }
   }
 
-  /// The `appArmorProfile` that a pod's annotations select for a container.
   public static func profile(of container: JSONValue, in annotations: JSONValue?) -> JSONValue? {
     annotations?[prefix + (container["name"]?.string ?? "")]?.string.flatMap(profile)
   }

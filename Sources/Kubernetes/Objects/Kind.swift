@@ -34,7 +34,6 @@ public struct Kind: Sendable {
     }
   }
 
-  /// Creates a built-in kind.
   public init(
     group: String, version: String, name: String, plural: String, isNamespaced: Bool
   ) {
@@ -62,10 +61,9 @@ public struct Kind: Sendable {
   /// The value of `apiVersion:`, such as `v1` or `apps/v1`.
   public var apiVersion: String { storage.apiVersion }
 
-  /// Whether a CustomResourceDefinition defines the kind.
   public var isCustom: Bool { storage.isCustom }
 
-  /// The definition of a custom kind. It is stored here to avoid a table lookup.
+  /// The definition is stored here to avoid a table lookup.
   public var definition: (any KindDefinition)? { storage.definition }
 
   /// The directory of the kind's objects under `/registry/`: `pods`, or `cert-manager.io/issuers`

@@ -16,11 +16,11 @@ public final class ObjectMeta: Sendable {
   public let owners: [OwnerReference]
   public let finalizers: [String]
   public let creationTime: WallTime?
-  /// The deletion timestamp. Set if the object is being deleted.
+  /// Set if the object is being deleted.
   public let deletionTime: WallTime?
   public let deletionGraceSeconds: Int64?
 
-  /// Reads `metadata`. A field of the wrong type is treated as missing.
+  /// A field of the wrong type is treated as missing.
   public init(of object: JSONObject) {
     let meta = AnyKind.Object(object).metadata
     name = meta.name

@@ -81,7 +81,6 @@ public struct ResourceTable: Sendable {
   public let resources: [Resource]
   private let byPlural: [String: [Resource]]
 
-  /// The built-in resources.
   public static let kubernetes = ResourceTable(reading: EmbeddedSchemaFiles.resources)
 
   /// The resources of `metrics.k8s.io`, which are measured on request and never stored.

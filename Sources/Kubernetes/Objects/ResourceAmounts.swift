@@ -3,7 +3,6 @@ import Base
 /// Amounts of the resources that pods request and nodes provide. Sums saturate on overflow, so such
 /// a pod fits on no node.
 public struct ResourceAmounts: Hashable, Sendable {
-  /// The CPU amount, in millicores.
   public var cpuMilli: Int64 = 0
   public var memoryBytes: Int64 = 0
   public var ephemeralStorageBytes: Int64 = 0

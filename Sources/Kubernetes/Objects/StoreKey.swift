@@ -68,9 +68,7 @@ public enum StoreKey: Hashable, Sendable {
 
 /// A pool of values, each of which only one object may hold at a time.
 public enum AllocationPool: String, Hashable, Sendable {
-  /// The cluster IPs of Services.
   case clusterAddress = "clusterip"
-  /// The node ports of Services.
   case nodePort = "nodeport"
   /// A cloud's load balancers, by the uids of their Services.
   case cloudBalancer = "balancer"
@@ -237,7 +235,6 @@ extension KeyCollection: Comparable {
 }
 
 extension StoreKey {
-  /// The collection that contains the key.
   public var collection: KeyCollection {
     switch self {
     case .object(let key): key.kind.collection

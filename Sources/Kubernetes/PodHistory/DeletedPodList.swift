@@ -5,7 +5,6 @@ public import JSON
 public struct DeletedPodList: Equatable, Sendable {
   /// The pods, most recently deleted first.
   public var pods: [DeletedPod] = []
-  /// Whether more pods match than the query's limit allows.
   public var isTruncated = false
   /// The nodes that did not respond, and whose pods are therefore missing.
   public var unreachableNodes: [String] = []

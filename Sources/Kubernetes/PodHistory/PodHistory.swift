@@ -6,7 +6,6 @@ public import Objects
 public struct PodHistory: Equatable, Sendable {
   /// The events, most recently seen last.
   public private(set) var events: [DeletedPod.Event] = []
-  /// The peak usage by container name.
   public private(set) var peaks: [String: ResourceUsage] = [:]
 
   static let eventsMax = 50

@@ -5,7 +5,6 @@ public struct ManualPage: Sendable {
   public let topic: String
   /// Other names for the topic, including those of earlier releases.
   public let aliases: [String]
-  /// The title of the chapter that contains the page.
   public let chapter: String
   let source: String
 

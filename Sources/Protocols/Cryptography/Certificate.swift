@@ -107,12 +107,10 @@ public struct CertificateIdentity: Hashable, Sendable {
     return memory.contents
   }
 
-  /// The start of its validity.
   public var notBefore: WallTime {
     WallTime(milliseconds: unsafe copenssl_seconds(X509_get0_notBefore(pointer)) * 1000)
   }
 
-  /// The end of its validity.
   public var notAfter: WallTime {
     WallTime(milliseconds: unsafe copenssl_seconds(X509_get0_notAfter(pointer)) * 1000)
   }

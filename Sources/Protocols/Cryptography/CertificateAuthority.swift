@@ -71,7 +71,6 @@ public struct CertificateAuthority: Sendable {
     return CertificateAuthority(certificate: certificate, key: key)
   }
 
-  /// Generates a key, and issues a certificate for it.
   public func issue(_ profile: CertificateProfile) throws(CryptoError) -> CertifiedKey {
     let key = try PrivateKey.generate()
     // Safety: the key outlives the call.

@@ -7,13 +7,11 @@ public enum CryptoError: Error, Hashable, Sendable {
   /// A private key is encrypted, and passphrases are not supported. The path is empty if the key is
   /// not from a file.
   case encryptedKey(path: String)
-  /// The certificate does not belong to the private key.
   case keyMismatch(certificate: String, key: String)
   /// The data is not PEM of the expected type.
   case notPEM(reason: String)
   /// The requested contents cannot be encoded in a certificate.
   case invalidProfile(reason: String)
-  /// A `TLSPolicy` cannot be enforced.
   case invalidPolicy(reason: String)
   /// An OpenSSL failure that does not depend on the input, such as in memory allocation or
   /// initialization.
@@ -29,7 +27,6 @@ public enum TLSError: Error, Hashable, Sendable {
   /// The peer's certificate is not trusted. `code` is the X509_V_ERR number, and `reason` is
   /// OpenSSL's message.
   case certificateRejected(code: Int, reason: String)
-  /// A client did not present a required certificate.
   case noPeerCertificate
   /// The data is not TLS, the peer sent an alert, or there is no common protocol or cipher.
   case protocolFailure(reason: String)
@@ -55,7 +52,6 @@ func popOpenSSLError() -> String {
 }
 
 extension CryptoError: CustomStringConvertible {
-  /// The error message for an encrypted key, with the command that decrypts it.
   public static func encryptedKeyReason(_ path: String) -> String {
     "the key is encrypted, which is not supported; decrypt it with: openssl pkey -in "
       + "\(path.isEmpty ? "FILE" : path) -out NEW_FILE"

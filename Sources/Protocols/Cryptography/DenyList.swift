@@ -34,7 +34,6 @@ public struct DenyList: Hashable, Sendable {
     return Bytes(value.text(.indented) + "\n")
   }
 
-  /// Fails if the bytes are not an encoded list.
   public init?(decoding bytes: Bytes) {
     guard let value = try? JSONValue(parsing: bytes), let hosts = value["hostNames"]?.array,
       let names = value["commonNames"]?.object?.members
@@ -46,7 +45,6 @@ public struct DenyList: Hashable, Sendable {
     guard hostNames.count == hosts.count, commonNames.count == names.count else { return nil }
   }
 
-  /// Fails if the file is unreadable or invalid.
   init?(file path: String) {
     defer { ERR_clear_error() }
     guard let file = unsafe BIO_new_file(path, "rb") else { return nil }

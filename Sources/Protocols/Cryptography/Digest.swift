@@ -47,7 +47,7 @@ public enum DigestAlgorithm: Sendable {
     precondition(updated == 1, "a digest in progress takes bytes")
   }
 
-  /// Returns the hash. The digest cannot be used afterwards.
+  /// The digest cannot be used afterwards.
   public func finish() -> Bytes {
     var output = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
     var count: UInt32 = 0

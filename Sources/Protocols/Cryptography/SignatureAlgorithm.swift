@@ -13,7 +13,6 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     self.name = name
   }
 
-  /// Whether the algorithm uses a shared secret instead of a key pair.
   public var isSymmetric: Bool { name.hasPrefix("HS") }
 
   private var digestName: String? { name == "EdDSA" ? nil : "SHA" + name.dropFirst(2) }
@@ -21,7 +20,6 @@ public struct SignatureAlgorithm: Hashable, Sendable {
   /// The size in bytes of each half of an ECDSA signature; 0 for other algorithms.
   private var halfBytes: Int { ["ES256": 32, "ES384": 48, "ES512": 66][name] ?? 0 }
 
-  /// Whether a key has the type and the curve that the algorithm needs.
   func accepts(_ key: PublicKey) -> Bool {
     let type = name == "EdDSA" ? "ED25519" : halfBytes > 0 ? "EC" : "RSA"
     // Safety: OpenSSL reads the key and the name during the calls.

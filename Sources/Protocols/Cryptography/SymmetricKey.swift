@@ -51,8 +51,7 @@ public struct SymmetricKey: EncryptionKey {
     return Bytes(joining: [salt, body, Bytes(tag)])
   }
 
-  /// Decrypts a message. Returns nil unless `seal` produced exactly these bytes with this key and
-  /// context.
+  /// Returns nil unless `seal` produced exactly these bytes with this key and context.
   public func open(_ sealed: Bytes, context: Bytes) -> Bytes? {
     let end = sealed.count - Self.tagBytes
     guard end >= Self.saltBytes, end <= Int32.max else { return nil }

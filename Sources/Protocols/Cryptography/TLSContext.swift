@@ -50,7 +50,6 @@ public struct TLSSettings: Hashable, Sendable {
   public var trustedFile: String?
   /// Trusted CAs in PEM. If not empty, they replace `trustedFile`.
   public var trustedPEM = Bytes()
-  /// Whether the system's CA certificates are trusted in addition to `trustedFile`.
   public var includesSystemRoots = false
   public var verification: PeerVerification
   /// The ALPN protocols in order of preference, such as `h2` and `http/1.1`. Empty disables ALPN.
@@ -123,7 +122,6 @@ public final class TLSContext: Sendable {
     let modifiedNanoseconds: Int64
   }
 
-  /// Reads the files.
   public init(_ settings: TLSSettings) throws(CryptoError) {
     precondition(
       settings.role == .client || settings.credentials != nil, "a TLS server requires a certificate"
@@ -159,7 +157,6 @@ public final class TLSContext: Sendable {
   /// The error of the last reload, or nil if it succeeded.
   public var reloadFailure: CryptoError? { loaded.withLock { $0.reloadFailure } }
 
-  /// The number of successful reloads.
   public var reloadCount: Int { loaded.withLock { $0.reloadCount } }
 
   /// Creates a session that is ready for its handshake. A verifying client must pass the server's

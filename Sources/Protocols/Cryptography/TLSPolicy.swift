@@ -3,7 +3,7 @@ internal import COpenSSL
 
 /// Restrictions on TLS connections, in addition to the verification of the certificate chain.
 public struct TLSPolicy: Hashable, Sendable {
-  /// A protocol version. The raw value is its wire encoding.
+  /// The raw value is the version's wire encoding.
   public enum Version: Int, Hashable, Sendable {
     case tls12 = 0x0303
     case tls13 = 0x0304

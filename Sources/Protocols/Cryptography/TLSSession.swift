@@ -159,7 +159,6 @@ internal import COpenSSL
     return .protocolFailure(reason: text)
   }
 
-  /// The protocol negotiated with ALPN, or nil.
   public var negotiatedProtocol: String? {
     var name: UnsafePointer<UInt8>?
     var count: UInt32 = 0

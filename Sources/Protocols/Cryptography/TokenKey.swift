@@ -15,7 +15,6 @@ public struct TokenKey: Sendable {
   /// Longer tokens are rejected without being read.
   private static let tokenBytesMax = 16 << 10
 
-  /// `algorithm` must be symmetric.
   public init(_ algorithm: SignatureAlgorithm, secret: Bytes) {
     precondition(algorithm.isSymmetric && !secret.isEmpty, "an HMAC has a secret")
     self.algorithm = algorithm
@@ -72,7 +71,6 @@ public struct TokenKey: Sendable {
 /// The parts of a JSON Web Token whose signature is not verified yet (RFC 7515 section 7.1).
 struct UnverifiedToken {
   let algorithm: SignatureAlgorithm
-  /// The text that the signature covers.
   let signed: Bytes
   let claims: Bytes
   let signature: Bytes

@@ -50,7 +50,6 @@ public struct DNSMessage: Hashable, Sendable {
   /// The maximum size of a UDP response to this query.
   public var datagramBytesMax: Int { min(max(Int(edns?.payloadBytes ?? 0), 512), 4096) }
 
-  /// Returns a recursive server's response to this query.
   public func response(_ answer: Answer) -> DNSMessage {
     var response = self
     response.flags.formIntersection([.recursionDesired, .checkingDisabled])

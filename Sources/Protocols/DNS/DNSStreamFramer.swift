@@ -6,7 +6,6 @@ public struct DNSStreamFramer: Sendable {
 
   public init() {}
 
-  /// Prefixes an encoded message with its length.
   public static func frame(_ message: Bytes) -> Bytes {
     Bytes([UInt8(message.count >> 8), UInt8(message.count & 255)] + message.array)
   }
@@ -15,7 +14,6 @@ public struct DNSStreamFramer: Sendable {
     unread += bytes.array
   }
 
-  /// Removes and returns the next message, or nil if it is incomplete.
   public mutating func nextMessage() -> Bytes? {
     let length = unread.prefix(2).reduce(0) { $0 << 8 | Int($1) }
     guard unread.count >= 2 + length else { return nil }

@@ -59,7 +59,7 @@ public struct ResolverConfiguration: Hashable, Sendable {
 }
 
 extension ResolverConfiguration {
-  /// Parses a resolv.conf file. Like the C library, it skips unknown lines.
+  /// Like the C library, the parser skips unknown lines.
   public init(parsing text: String) {
     self.init()
     for line in text.split(whereSeparator: \.isNewline) {

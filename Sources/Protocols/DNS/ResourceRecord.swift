@@ -27,7 +27,6 @@ public struct RecordData: Hashable, Sendable {
     Self(type: .a, tail: octets(of: [address.bits]))
   }
 
-  /// The address of an A or AAAA record.
   public var address: IPAddress? {
     type == .a || type == .aaaa ? IPAddress(octets: tail.array) : nil
   }
@@ -50,7 +49,6 @@ public struct RecordData: Hashable, Sendable {
     Self(type: .srv, head: octets(of: [priority, weight, port]), names: [target])
   }
 
-  /// The target and port of an SRV record.
   public var service: (target: DomainName, port: UInt16)? {
     guard type == .srv, head.count == 6, let target = names.first else { return nil }
     return (target, UInt16(head[4]) << 8 | UInt16(head[5]))

@@ -9,7 +9,6 @@ struct CodeLengths {
   private static let fewZeros = 17
   private static let manyZeros = 18
 
-  /// Returns the range of repeat counts that a symbol encodes.
   private static func repeatRange(_ symbol: Int) -> BlockFormat.SymbolRange {
     switch symbol {
     case repeatLast: BlockFormat.SymbolRange(base: 3, extraBits: 2)

@@ -47,7 +47,6 @@ struct DeflateBitReader: Sendable {
 
   mutating func skipToByte() { bitOffset = (bitOffset + 7) & ~7 }
 
-  /// Skips to the next byte boundary and reads `count` bytes.
   mutating func readBytes(_ count: Int) throws(InflateError) -> ArraySlice<UInt8> {
     skipToByte()
     let first = bitOffset >> 3

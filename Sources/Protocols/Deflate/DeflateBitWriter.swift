@@ -16,7 +16,6 @@ struct DeflateBitWriter {
 
   mutating func padToByte() { write(0, bits: -pendingCount & 7) }
 
-  /// Pads to the next byte boundary and writes the bytes.
   mutating func write(bytes more: ArraySlice<UInt8>) {
     padToByte()
     bytes += more

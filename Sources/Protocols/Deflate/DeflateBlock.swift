@@ -8,7 +8,6 @@ struct DeflateBlock {
 
   private typealias Codes = (literals: PrefixCode, distances: PrefixCode)
 
-  /// The maximum size of a stored block.
   static let bytesMax = 0xFFFF
 
   private static let fixedCodes: Codes = (

@@ -36,7 +36,6 @@ public struct Inflater: Sendable {
     checksum = StreamChecksum(framing)
   }
 
-  /// Decompresses a complete stream to at most `bytesMax` bytes.
   public static func inflate(
     _ bytes: Bytes, _ framing: DeflateFraming, bytesMax: Int
   ) throws(InflateError) -> Bytes {

@@ -62,7 +62,6 @@ struct PrefixCode: Sendable {
     return lengths
   }
 
-  /// Returns the encoded size in bits for the given symbol frequencies.
   func encodedBitCount(for counts: [Int]) -> Int {
     zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 }
   }

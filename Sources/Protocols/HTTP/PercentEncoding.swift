@@ -42,7 +42,6 @@ public enum PercentEncoding {
     return String(validating: decoded, as: UTF8.self)
   }
 
-  /// Whether the byte needs no decoding.
   private static func needsNoDecoding(_ byte: UInt8, _ plusIsSpace: Bool) -> Bool {
     byte != UInt8(ascii: "%") && byte < 0x80 && !(plusIsSpace && byte == UInt8(ascii: "+"))
   }

@@ -25,7 +25,6 @@ public struct URLQuery: Hashable, Sendable {
     parameters.append(Parameter(name: name, value: value))
   }
 
-  /// Returns the first value of a parameter, or nil if it is absent.
   public subscript(name: String) -> String? {
     parameters.first { $0.name == name }?.value
   }

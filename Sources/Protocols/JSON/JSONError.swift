@@ -2,12 +2,9 @@
 public struct JSONError: Error, Hashable, Sendable {
   public enum Reason: Hashable, Sendable {
     case unexpectedEnd
-    /// A byte that is not allowed at this position.
     case unexpectedByte(UInt8)
-    /// Something other than white space follows the value.
     case trailingBytes
     case invalidNumber
-    /// A backslash starts an unknown escape sequence.
     case invalidEscape
     /// `\u` with half of a surrogate pair.
     case loneSurrogate
@@ -16,9 +13,7 @@ public struct JSONError: Error, Hashable, Sendable {
     case invalidUTF8
     case tooManyCombiningMarks
     case duplicateMember(String)
-    /// Arrays and objects are nested deeper than the limit.
     case tooDeep(limit: Int)
-    /// The text has more bytes than the limit.
     case tooLong(limit: Int)
   }
 

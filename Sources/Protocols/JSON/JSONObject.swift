@@ -34,7 +34,6 @@ public struct JSONObject: Sendable {
   private var storedMembers: [Member]
   private var detail: AuxiliaryStorage?
 
-  /// Objects with more members than this are searched by hash.
   private static let linearSearchMax = 32
 
   public init() {
@@ -94,7 +93,6 @@ public struct JSONObject: Sendable {
     return true
   }
 
-  /// Removes the members that match, in one pass.
   public mutating func removeAll(where isRemoved: (Member) -> Bool) {
     guard members.contains(where: isRemoved) else { return }
     self = JSONObject(distinct: members.filter { !isRemoved($0) })
@@ -160,7 +158,6 @@ public struct JSONObject: Sendable {
 }
 
 extension JSONObject {
-  /// Creates an object from members whose names are known to be unique.
   public init(distinct members: [Member]) {
     storedMembers = members
     if members.count > Self.linearSearchMax { buildPositionIndex() }

@@ -8,7 +8,6 @@ public struct JSONOptions: Hashable, Sendable {
     case lastWins
   }
 
-  /// How to handle invalid UTF-8 and unpaired surrogates in strings.
   public enum InvalidUnicodePolicy: Hashable, Sendable {
     case rejected
     /// Each invalid byte and unpaired surrogate becomes U+FFFD, as in Go's encoding/json.
@@ -20,7 +19,6 @@ public struct JSONOptions: Hashable, Sendable {
   public var bytesMax: Int
   public var duplicateMembers: DuplicateMemberPolicy
   public var invalidUnicode: InvalidUnicodePolicy
-  /// Whether strings that exceed `String.combiningMarksMax` are rejected.
   public var limitsCombiningMarks: Bool
 
   public init(
@@ -77,7 +75,6 @@ struct JSONParser {
   /// component.
   private(set) var duplicates: [String] = []
   private static let duplicatesMax = 100
-  /// Nil if subtrees are not shared.
   var subtrees: SharedSubtrees?
   /// Shared subtrees do not nest, because each holds a copy of its text.
   private var isInSubtree = false

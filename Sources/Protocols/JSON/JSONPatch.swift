@@ -39,7 +39,7 @@ public struct JSONPatch: Hashable, Sendable {
     self.operations = operations
   }
 
-  /// Returns the patched value. `target` is unchanged if an operation fails.
+  /// `target` is unchanged if an operation fails.
   public func apply(to target: JSONValue) throws(JSONPatchError) -> JSONValue {
     var result = target
     var budget = PatchBudget(keepsOrder: operations.count <= Self.orderedOperationsMax)

@@ -3,7 +3,6 @@ public protocol JSONReaderError: Error {
   /// Creates the error for a value that is not the expected one, such as "a list".
   init(path: String, expected: String)
 
-  /// Creates the error for a required member that is missing or null.
   init(missing path: String, expected: String)
 }
 
@@ -41,7 +40,6 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
 
   @inlinable public var isPresent: Bool { !value.isNull }
 
-  /// This reader, or nil if the value is null.
   @inlinable public var ifPresent: Self? { isPresent ? self : nil }
 
   /// The member with this name. It is null if the value is not a mapping.

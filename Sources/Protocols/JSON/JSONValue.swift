@@ -14,7 +14,6 @@ public enum JSONValue: Sendable {
 }
 
 extension JSONValue {
-  /// The member of an object, or nil for any other value or name.
   public subscript(name: String) -> JSONValue? {
     @inline(never) get {
       guard case .object(let object) = self else { return nil }
@@ -22,7 +21,6 @@ extension JSONValue {
     }
   }
 
-  /// The element of an array, or nil for any other value or beyond its end.
   public subscript(index: Int) -> JSONValue? {
     guard case .array(let elements) = self, elements.indices.contains(index) else { return nil }
     return elements[index]
@@ -36,7 +34,6 @@ extension JSONValue {
     if case .bool(let flag) = self { flag } else { nil }
   }
 
-  /// The value, if it is an integer within the range of Int64.
   public var int64: Int64? {
     if case .number(let number) = self { number.int64 } else { nil }
   }

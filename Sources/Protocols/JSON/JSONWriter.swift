@@ -61,7 +61,6 @@ extension JSONValue {
 }
 
 extension ByteBuffer {
-  /// Writes `text` as a JSON string with its quotes.
   public mutating func write(jsonString text: String) {
     write(UInt8(ascii: "\""))
     if Self.needsNoEscaping(text) { write(text) } else { write(escaping: text) }
@@ -103,7 +102,6 @@ extension ByteBuffer {
     value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
   }
 
-  /// Writes the comma and indentation before the element at `position`.
   fileprivate mutating func writeSeparator(_ position: Int, _ level: Int?) {
     if position > 0 { write(UInt8(ascii: ",")) }
     writeNewline(level.map { $0 + 1 })

@@ -46,7 +46,6 @@ extension JSONObject {
     return LazyJSONObject(compact: buffer.take()).map(JSONObject.init) ?? self
   }
 
-  /// The members whose values are strings.
   public var strings: [String: String] {
     if let encoded { return encoded.strings.value { encoded.object.strings } }
     let members = members
@@ -56,7 +55,6 @@ extension JSONObject {
     return strings
   }
 
-  /// Returns whether the object has a member with this name.
   public func contains(_ name: String) -> Bool {
     // Compact text has exactly one encoding for each name.
     if let text = compactText, !text.contains(Bytes(JSONValue.string(name).text())) { return false }

@@ -3,11 +3,9 @@ extension String {
   /// run in quadratic time whenever it hashes or compares the string.
   public static let combiningMarksMax = 128
 
-  /// The error message for a string that `hasTooManyCombiningMarks`.
   public static let combiningMarksMessage =
     "more than \(combiningMarksMax) consecutive Unicode combining marks"
 
-  /// Whether the string has more than `combiningMarksMax` consecutive combining marks.
   public var hasTooManyCombiningMarks: Bool {
     guard utf8.count > 2 * Self.combiningMarksMax, !utf8Span.isKnownASCII else { return false }
     var run = 0

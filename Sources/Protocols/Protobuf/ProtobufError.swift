@@ -2,7 +2,6 @@
 ///
 /// Offsets count from the start of the outermost message.
 public enum ProtobufError: Error, Hashable, Sendable {
-  /// The message ended inside a value.
   case truncated(offset: Int)
   /// A varint had more than ten bytes or did not fit into 64 bits.
   case badVarint(offset: Int)
@@ -14,9 +13,7 @@ public enum ProtobufError: Error, Hashable, Sendable {
   case unexpectedWireType(UInt8, field: UInt32)
   /// A length prefix reaches beyond its message.
   case lengthOutOfRange(UInt64, offset: Int)
-  /// A field of type string that is not UTF-8.
   case invalidUTF8(field: UInt32)
-  /// Messages or groups are nested deeper than `ProtobufReader.depthMax`.
   case tooDeep(offset: Int)
 }
 

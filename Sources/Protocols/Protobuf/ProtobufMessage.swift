@@ -10,7 +10,6 @@ public protocol ProtobufMessage: Hashable, Sendable {
   /// Reads fields up to the reader's end. After an error, `self` contains the fields read so far.
   mutating func merge(from reader: inout ProtobufReader) throws(ProtobufError)
 
-  /// The number of bytes that `encode(into:)` writes.
   var encodedLength: Int { get }
 
   func encode(into buffer: inout ByteBuffer)
@@ -25,7 +24,6 @@ extension ProtobufMessage {
     try merge(from: &reader)
   }
 
-  /// The encoded message, in a new buffer.
   @inlinable public var encoded: Bytes {
     var buffer = ByteBuffer(capacity: encodedLength)
     encode(into: &buffer)

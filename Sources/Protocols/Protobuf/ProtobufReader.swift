@@ -36,7 +36,6 @@ public struct ProtobufReader: Sendable {
     depth = 0
   }
 
-  /// The next field's tag, or nil at the message's end.
   @inlinable
   public mutating func nextField() throws(ProtobufError) -> ProtobufField? {
     if offset == end { return nil }
@@ -77,7 +76,7 @@ public struct ProtobufReader: Sendable {
     Int64(bitPattern: try readUInt64(field))
   }
 
-  /// Reads a uint32. Higher bits are dropped, as protobuf requires.
+  /// Higher bits are dropped, as protobuf requires.
   @inlinable
   public mutating func readUInt32(_ field: ProtobufField) throws(ProtobufError) -> UInt32 {
     UInt32(truncatingIfNeeded: try readUInt64(field))
@@ -104,7 +103,7 @@ public struct ProtobufReader: Sendable {
     try readUInt64(field) != 0
   }
 
-  /// Reads a bytes field. The result shares the message's storage.
+  /// The result shares the message's storage.
   @inlinable
   public mutating func readBytes(_ field: ProtobufField) throws(ProtobufError) -> Bytes {
     let length = try readLength(field)

@@ -74,7 +74,6 @@ final class CharacterClass: Sendable {
     "xdigit": rangesFromPairs("09AFaf"),
   ]
 
-  /// Converts each pair of scalars in the text to a range.
   private static func rangesFromPairs(_ ends: String) -> Ranges {
     let values = ends.unicodeScalars.map(\.value)
     return stride(from: 0, to: values.count, by: 2).map { values[$0]...values[$0 + 1] }

@@ -94,7 +94,6 @@ extension PatternParser {
     return .init(ranges: ranges, isNegated: isNegated)
   }
 
-  /// Parses a literal or escaped character.
   private mutating func parseScalar() throws(PatternError) -> UInt32 {
     let start = position
     guard consume("\\") else { return consume()?.value ?? 0 }

@@ -128,7 +128,7 @@ struct PatternParser {
     return nil
   }
 
-  /// Parses a decimal number. Consumes nothing if it has a leading zero.
+  /// Consumes nothing if the number has a leading zero.
   private mutating func parseNumber() -> Int? {
     let digits = scalars[position...].prefix { ("0"..."9").contains($0) }
     guard let first = digits.first, first != "0" || digits.count == 1 else { return nil }

@@ -25,7 +25,6 @@ struct RegexProgram: Sendable {
     }
   }
 
-  /// Whether a match can start only at the start of the text.
   var isAnchored: Bool {
     if case .check(.textStart) = instructions.first { true } else { false }
   }

@@ -20,7 +20,6 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     @inlinable _read { yield storedCore }
     @inlinable _modify { yield &storedCore }
   }
-  /// Called with the duration of each step.
   public var onStep: ((Duration) -> Void)?
 
   @usableFromInline let loop: EventLoop
@@ -41,7 +40,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     self.loop = loop
   }
 
-  /// Sets the function that performs effects. Must be called before the first event.
+  /// Must be called before the first event.
   public func setEffectHandler(_ perform: @escaping (HostedCore.Effect) -> Void) {
     self.perform = perform
   }

@@ -14,7 +14,6 @@ public final class DirectoryWatchSource: EventSource {
 
   private static let pollingInterval = Duration.milliseconds(500)
 
-  /// Identifies a watched directory.
   public enum WatchToken: Hashable, Sendable {
     case watched(DirectoryWatch.WatchID)
     case polled(directory: String)
@@ -57,8 +56,8 @@ public final class DirectoryWatchSource: EventSource {
     }
   }
 
-  /// Watches a directory. Adding it again returns the same token. With `writes`, every write and
-  /// file creation is reported too.
+  /// Adding a directory again returns the same token. With `writes`, every write and file creation
+  /// is reported too.
   public func addWatch(_ directory: String, writes: Bool = false) throws(Errno) -> WatchToken {
     do throws(Errno) {
       if let token = try watch?.add(directory, writes: writes) { return .watched(token) }

@@ -70,7 +70,6 @@ struct TimerQueue {
     return body
   }
 
-  /// The earliest deadline of a scheduled timer.
   var nextDeadline: Instant? {
     mutating get {
       while let first = heap.first {
@@ -107,7 +106,7 @@ extension EventLoop {
     return timers.add(Machine.now() + delay, body)
   }
 
-  /// Cancels a timer. Returns true if it was still scheduled, in which case its body will not run.
+  /// Returns true if the timer was still scheduled, in which case its body will not run.
   @discardableResult
   public func cancel(_ timer: LoopTimer) -> Bool {
     preconditionOnLoop()

@@ -124,7 +124,6 @@ struct ClosureBox {
 
   // MARK: - Running
 
-  /// Runs the loop until `stop`. The calling thread becomes the loop's thread.
   public func run() {
     run { false }
   }
@@ -260,7 +259,7 @@ struct ClosureBox {
     }
   }
 
-  /// Stops monitoring a descriptor. Call this before closing it.
+  /// Call this before closing the descriptor.
   public func deregister(_ number: Int32) {
     preconditionOnLoop()
     precondition(registrations[Int(number)] != nil, "descriptor \(number) is not registered")

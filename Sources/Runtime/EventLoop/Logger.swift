@@ -84,7 +84,7 @@ public struct Logger: Sendable {
     log(.error, message(), fields())
   }
 
-  /// Logs a message. If `level` is below the minimum, the message and its fields are not evaluated.
+  /// If `level` is below the minimum, the message and its fields are not evaluated.
   public func log(
     _ level: LogLevel, _ message: @autoclosure () -> String,
     _ fields: @autoclosure () -> Fields = [:]

@@ -42,8 +42,7 @@ public struct PeerProgressMonitor: Hashable, Sendable {
   /// TCP receive window reopens in steps of up to a sixteenth of the receive buffer.
   public static let readTimeout = Duration.seconds(60)
 
-  /// Starts monitoring. If `progress` is nil, previously acknowledged bytes count as progress at
-  /// the first check.
+  /// If `progress` is nil, previously acknowledged bytes count as progress at the first check.
   public init(_ progress: Progress? = nil, at now: Instant) {
     acknowledgedCount = progress?.acknowledgedCount ?? 0
     lastProgressAt = now
@@ -63,7 +62,6 @@ public struct PeerProgressMonitor: Hashable, Sendable {
     return now - lastProgressAt < (isHostSilent ? ackTimeout : Self.readTimeout)
   }
 
-  /// Whether the peer has been inactive for at least `duration`.
   public func isSilent(for duration: Duration, at now: Instant) -> Bool {
     now - lastProgressAt >= duration
   }

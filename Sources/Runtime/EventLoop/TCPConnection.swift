@@ -9,7 +9,6 @@ public enum TCPCloseReason: Hashable, Sendable {
   case peer
   /// The kernel reported an error, such as refused, reset, timed out or unreachable.
   case failed(Errno)
-  /// The connection was not established within the timeout.
   case connectTimedOut
 }
 
@@ -22,8 +21,8 @@ public protocol TCPConnectionDelegate: AnyObject {
   func peerClosed(_ connection: TCPConnection)
   /// Unsent output exceeded the high watermark, or fell back to the low watermark.
   func congestionChanged(_ connection: TCPConnection)
-  /// The connection was closed. This is the last event. It is delivered exactly once, and never
-  /// from within a call to the connection.
+  /// This is the last event. It is delivered exactly once, and never from within a call to the
+  /// connection.
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason)
 }
 
@@ -99,11 +98,9 @@ public final class TCPConnection: EventSource {
     static let linger = Duration.seconds(1)
     /// How long to keep discarding input from a peer that is still sending.
     static let lingerMax = Duration.seconds(60)
-    /// How often a closing connection is checked.
     static let closeCheckInterval = Duration.seconds(1)
   }
 
-  /// Takes ownership of an accepted socket.
   public init(
     _ socket: consuming Socket, peer: SocketAddress, loop: EventLoop,
     delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
@@ -128,7 +125,6 @@ public final class TCPConnection: EventSource {
       delegate: delegate, watermarks: watermarks)
   }
 
-  /// Takes ownership of a socket that is still connecting.
   public init(
     connecting socket: consuming Socket, to address: SocketAddress, timeout: Duration,
     loop: EventLoop, delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard

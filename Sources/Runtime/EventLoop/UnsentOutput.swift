@@ -40,7 +40,6 @@ struct UnsentOutput {
     }
   }
 
-  /// Turns the coalesced bytes into a chunk, so that another chunk can follow.
   private mutating func moveCoalescedBytesToChunk() {
     if !coalesced.isEmpty { chunks.append(coalesced.take()) }
   }

@@ -25,7 +25,7 @@ public final class WorkerPool: @unchecked Sendable {
     available = try EventDescriptor(blocking: true, semaphore: true)
   }
 
-  /// Runs `work` on a worker. May be called from any thread.
+  /// May be called from any thread.
   public func run(_ work: sending @escaping () -> Void) {
     // Safety: `work` was sent; nobody else holds it.
     nonisolated(unsafe) let sent = work

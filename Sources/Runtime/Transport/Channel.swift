@@ -12,7 +12,6 @@ public enum ChannelCloseReason: Error, Hashable, Sendable {
   case connection(Errno)
   case connectTimedOut
   case tls(TLSError)
-  /// The TLS handshake took too long.
   case handshakeTimedOut
 }
 
@@ -23,9 +22,8 @@ public protocol ChannelDelegate: AnyObject {
   func received(_ bytes: Bytes, on channel: Channel)
   /// The peer ended its output. This side may still write.
   func peerClosed(_ channel: Channel)
-  /// `isCongested` changed.
   func congestionChanged(_ channel: Channel)
-  /// The channel was closed. This is the last event, and it is delivered exactly once.
+  /// This is the last event, and it is delivered exactly once.
   func closed(_ channel: Channel, because reason: ChannelCloseReason)
 }
 
@@ -98,7 +96,6 @@ public class Channel {
     static let plaintextBytes = 1 << 20
   }
 
-  /// Takes ownership of an accepted socket.
   public init(
     accepting socket: consuming Socket, peer: SocketAddress, loop: EventLoop,
     settings: ChannelSettings, delegate: (any ChannelDelegate)?
@@ -182,7 +179,6 @@ public class Channel {
     return peer
   }
 
-  /// The protocol negotiated with ALPN.
   public var negotiatedProtocol: String? {
     state == .connecting || state == .handshaking ? nil : session?.negotiatedProtocol
   }

@@ -12,7 +12,6 @@ public final class ChannelRelay: ChannelDelegate {
   /// because a command may read its input long after its client has disconnected.
   private static let deliveryTimeout = Duration.seconds(3600)
 
-  /// `onEnd` runs when both channels are closed.
   public init(onEnd: @escaping () -> Void) {
     self.onEnd = onEnd
   }

@@ -31,7 +31,6 @@ public enum DialError: Error, Hashable, Sendable {
   case closed(SocketAddress, ChannelCloseReason)
   /// The TLS handshake succeeded, but the server does not support the required protocol.
   case noCommonProtocol(SocketAddress)
-  /// The attempt was cancelled locally.
   case cancelled
 }
 

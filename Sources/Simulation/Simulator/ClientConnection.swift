@@ -16,7 +16,6 @@ struct ClientConnection {
     case administrator
     /// Reads a backup.
     case backup
-    /// Makes a call for `ScriptedCalls`.
     case script
     /// The response is ignored.
     case unowned
@@ -25,12 +24,10 @@ struct ClientConnection {
   let owner: Owner
   let host: Int
   let incarnation: Int
-  /// Whether the client's end is open.
   var isOpen = true
   var lastArrival = Instant(nanoseconds: 0)
   /// The arrival time of the last request, which keeps requests in order.
   var lastDelivery = Instant(nanoseconds: 0)
-  /// All traffic is delayed until this time.
   var stalledUntil = Instant(nanoseconds: 0)
   var nextStream: UInt32 = 1
   /// The incomplete multi-part responses, by stream. Never iterated.

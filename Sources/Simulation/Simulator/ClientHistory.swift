@@ -24,7 +24,6 @@ public enum SimulatedResponse: Hashable, Sendable {
   case leaseRevoke(LeaseRevokeResponse)
   case leaseTimeToLive(LeaseTimeToLiveResponse)
 
-  /// The store's revision at the time of the response.
   public var revision: Int64 {
     switch self {
     case .range(let response): response.header?.revision ?? 0

@@ -71,7 +71,6 @@ final class CorruptionScenario {
     }
   }
 
-  /// Starts the repair of damage that recovery has found.
   func startRepair(_ part: MemberError.DamagedPart) {
     victim.disk.operationsBeforeCrash = nil
     guard part == .checkpoint else {
@@ -104,7 +103,6 @@ final class CorruptionScenario {
     world.crashMember(victim.number)
   }
 
-  /// Waits for the last repair after the faults have ended.
   func waitForLastRepair() {
     world.runUntil(world.queue.now + .seconds(20)) { victim.member?.stats.isReady == true }
     world.runUntil(world.queue.now + .seconds(4)) { false }

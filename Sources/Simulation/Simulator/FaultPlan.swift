@@ -156,7 +156,7 @@ extension SimulationWorld {
     }
   }
 
-  /// Partitions one host. Its connections may also break.
+  /// The host's connections may also break.
   private func partitionHost(_ number: Int, isOneWay: Bool) {
     let isBlocked = random.randomBool(Probability(2, in: 3))
     for peer in hosts.indices where peer != number {
@@ -166,7 +166,7 @@ extension SimulationWorld {
     }
   }
 
-  /// Toggles blocking of outgoing frames. Blocked frames are queued and later arrive together.
+  /// Blocked frames are queued and later arrive together.
   private func toggleOutgoingBlock(_ number: Int) {
     for peer in hosts.indices where peer != number {
       let isBlocked = !links[number][peer].isBlocked

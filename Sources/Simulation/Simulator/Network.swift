@@ -8,14 +8,13 @@ struct SimulatedLink {
   var isUp = false
   /// Whether this end has not been notified of a broken connection yet.
   var isDisconnectPending = false
-  /// Whether the link is blocked. Frames are held, and a long block may break the connection.
+  /// Frames are held, and a long block may break the connection.
   var isBlocked = false
   var heldFrames: [SimulatedFrame] = []
   /// The arrival time of the last frame, which keeps frames in order.
   var lastArrival = Instant(nanoseconds: 0)
   /// The number of frames sent on this connection.
   var sentCount = 0
-  /// The additional latency of every frame.
   var extraLatency = Duration.zero
   /// The bandwidth; nil if it is unlimited.
   var bytesPerSecond: Int?
@@ -103,7 +102,7 @@ extension SimulationWorld {
     deliver(hosts[other], .connected(hosts[one].id))
   }
 
-  /// Breaks a connection. Frames in flight are lost, and each end notices after its own delay.
+  /// Frames in flight are lost, and each end notices after its own delay.
   func breakLink(_ one: Int, _ other: Int) {
     guard links[one][other].isUp else { return }
     for (source, target) in [(one, other), (other, one)] {

@@ -25,7 +25,6 @@ final class SimulatedClient {
     var streamsLag = false
   }
 
-  /// An open stream of the core.
   fileprivate struct OpenStream {
     let id: ClientCore.StreamID
     let host: Int
@@ -114,7 +113,7 @@ final class SimulatedClient {
 
   func pause() { inbox = inbox ?? [] }
 
-  /// Resumes the process. Queued input is delivered before expired timers.
+  /// Queued input is delivered before expired timers.
   func resume() {
     guard let waiting = inbox else { return }
     inbox = nil
@@ -200,7 +199,6 @@ final class SimulatedClient {
     handleInput(.reply(reply, connection: connection))
   }
 
-  /// Whether the reply belongs to a watch.
   func isWatch(_ reply: SimulationWorld.Reply, on connection: Int) -> Bool {
     guard case .message(let stream, _, _) = reply,
       let position = streamIndex(of: stream, on: connection)
@@ -269,7 +267,7 @@ final class SimulatedClient {
     }
   }
 
-  /// Ends a stream. A nil failure means status OK.
+  /// A nil failure means status OK.
   private func end(_ entry: OpenStream, _ failure: CallFailure?) {
     guard entry.isCall else { return handle(.ended(entry.id, failure)) }
     if let failure { return handle(.responded(entry.id, .failure(failure))) }
@@ -346,7 +344,7 @@ extension SimulatedClient.Input {
 }
 
 extension RPCMethod {
-  /// Converts a method path. Only the methods that simulated clients call are supported.
+  /// Only the methods that simulated clients call are supported.
   fileprivate init(_ path: MethodPath) {
     switch path {
     case .range: self = .range

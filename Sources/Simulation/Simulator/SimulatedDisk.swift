@@ -214,7 +214,7 @@ final class SimulatedDisk: Disk {
     queue.append(Submission(operations: operations, token: token))
   }
 
-  /// Runs the next operation. Returns the token and result if this completes the submission.
+  /// Returns the token and result if the operation completes the submission.
   func runNext() -> (token: DiskToken, error: DiskError?)? {
     guard var submission = queue.popFirst() else { return nil }
     if !submission.operations.isEmpty {

@@ -28,14 +28,11 @@ final class SimulatedHost {
   var isResumeScheduled = false
   /// The disk performs no operation before this time.
   var stalledUntil = Instant(nanoseconds: 0)
-  /// The additional latency of every sync.
   var syncDelay = Duration.zero
   /// The additional latency of log syncs only. A commit can wait for several other syncs, so
   /// delaying those could make it time out.
   var logSyncDelay = Duration.zero
-  /// The disk starts no further operation.
   var isDiskHung = false
-  /// The number of further effects after which the process crashes.
   var effectsBeforeCrash: Int?
   /// A disk fault was injected, so the member may stop.
   var mayStop = false

@@ -139,7 +139,7 @@ extension SimulationWorld {
     users[number].client?.handle(.keepAlive(id, lease: lease))
   }
 
-  /// Handles a keep-alive result. A failure ends the lease's renewals.
+  /// A failure ends the lease's renewals.
   private func handleRenewal(_ result: Result<Bytes, StoreError>, by number: Int) {
     guard case .success(let responseBytes) = result, let renewal = users[number].renewal else {
       users[number].renewal = nil

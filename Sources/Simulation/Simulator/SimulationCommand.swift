@@ -209,7 +209,6 @@ public struct SimulationCommand: Sendable {
     return missed == 0 ? 0 : 1
   }
 
-  /// Returns the first violation in a run with this bug, or nil if the checkers find none.
   private func violation(of bug: String, seed: UInt64) -> String? {
     if StoreSimulation.plantedBugs.contains(bug) {
       return StoreSimulation.run(seed: seed, plantedBug: bug).violations.first

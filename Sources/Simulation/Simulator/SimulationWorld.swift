@@ -63,14 +63,12 @@ final class SimulationWorld {
   /// Whether the fault phase has ended. Afterwards, no faults are injected and the simulated users
   /// start no new calls.
   var isFaultFree = false
-  /// When the last fault ended.
   var faultFreeSince: Instant?
   var nextValue = 0
   var knownLeases: [Int64] = []
   var nextLease: Int64 = 1
   /// When each revision was first applied.
   var revisionTimes: [Instant] = []
-  /// The control plane that runs on the store, if any.
   var control: SimulatedControlPlane?
   /// Replaces members, in the runs that test replacement.
   var administrator: SimulatedAdministrator?

@@ -73,7 +73,6 @@ public enum StoreSimulation {
     public let seed: UInt64
     /// A hash of all events. It is the same for every run of a seed with the same binary.
     public let trace: UInt64
-    /// The violations that the checkers found; empty if the run passed.
     public let violations: [String]
     public let counters: Counters
     /// Terms that had a leader.
@@ -81,7 +80,6 @@ public enum StoreSimulation {
     public let revision: Int64
   }
 
-  /// The names of the deliberate bugs that the checkers must detect.
   public static let plantedBugs =
     RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
     + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
@@ -91,7 +89,6 @@ public enum StoreSimulation {
     StorePlantedBug.lockGrantedEarly.rawValue,
   ]
 
-  /// Runs one seed with one of `plantedBugs`.
   public static func run(seed: UInt64, plantedBug name: String) -> Report {
     let world =
       accessBugs.contains(name)

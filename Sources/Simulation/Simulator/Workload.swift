@@ -4,8 +4,7 @@ import Protobuf
 import StoreClientCore
 
 extension SimulationWorld {
-  /// Returns a client's next request. Every value is written only once, so a value identifies its
-  /// write.
+  /// Every value is written only once, so a value identifies its write.
   func nextRequest(_ random: inout PRNG) -> SimulatedRequest {
     let key = Bytes("k\(random.randomBelow(6))")
     switch random.randomBelow(100) {

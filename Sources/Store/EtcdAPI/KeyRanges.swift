@@ -18,7 +18,6 @@ public enum KeyRanges {
 }
 
 extension RangeRequest {
-  /// All keys that start with `prefix`.
   public init(prefix: Bytes) {
     self.init(
       key: prefix.isEmpty ? KeyRanges.unbounded : prefix,
@@ -27,7 +26,6 @@ extension RangeRequest {
 }
 
 extension DeleteRangeRequest {
-  /// All keys that start with `prefix`.
   public init(prefix: Bytes) {
     self.init(
       key: prefix.isEmpty ? KeyRanges.unbounded : prefix,
@@ -36,7 +34,6 @@ extension DeleteRangeRequest {
 }
 
 extension WatchCreateRequest {
-  /// All keys that start with `prefix`.
   public init(prefix: Bytes, startRevision: Int64 = 0) {
     self.init(
       key: prefix.isEmpty ? KeyRanges.unbounded : prefix,

@@ -11,16 +11,13 @@ public enum StoreError: Error, Hashable, Sendable {
   /// A watch needs a revision that was compacted, either at its start or because it fell behind.
   /// `oldest` is the first revision that can still be watched.
   case compacted(oldest: Int64)
-  /// The member ended the watch for this reason.
   case watchCanceled(reason: String)
   /// A renewal found the lease expired or revoked.
   case leaseExpired
-  /// The response is not a valid message of the expected type.
   case malformedResponse(ProtobufError)
   case endpoint(EndpointError)
   /// A certificate or key file could not be used.
   case credentials(path: String, reason: String)
-  /// The waiting task was cancelled.
   case cancelled
 }
 

@@ -48,7 +48,6 @@ public struct WriteOrigin: Hashable, Sendable {
   /// its User-Agent, because its writes have an `apiUser`.
   public var isController: Bool { apiUser.isEmpty && client.hasPrefix(Self.controllerPrefix) }
 
-  /// Returns the client name with which a built-in reconciler writes.
   public static func clientName(ofController name: String) -> Bytes {
     Bytes(joining: [controllerPrefix, Bytes(name)])
   }

@@ -63,7 +63,6 @@ public struct Informer: Sendable {
     var found: [KeyValue] = []
   }
 
-  /// The maximum number of keys per page.
   public static let pageKeysMax: Int64 = 500
   /// The interval between progress requests to a lagging member.
   public static let progressRequestInterval = Duration.milliseconds(20)
@@ -81,7 +80,6 @@ public struct Informer: Sendable {
   private let backoff: Backoff
   private var phase = Phase.idle
   private var failures = 0
-  /// The revision that a caller is waiting for.
   private var targetRevision: Int64 = 0
   private var isProgressRequested = false
   private var nextProgressRequestAt: Instant?
@@ -109,8 +107,7 @@ public struct Informer: Sendable {
     if case .watching(let watch) = phase { watch } else { nil }
   }
 
-  /// Stops the informer permanently. Its revision is set to the maximum, so that no caller waits
-  /// for it.
+  /// The revision is set to the maximum, so that no caller waits for this informer.
   public mutating func stopPermanently() {
     phase = .idle
     revision = .max

@@ -8,7 +8,6 @@ public struct PrefixWatcher: Sendable {
   private var random: PRNG
   private var lastRequestID: UInt64 = 0
 
-  /// The result of handling one event.
   public enum Update: Sendable {
     /// A complete list of the keys. It is delivered again whenever the watch cannot be resumed.
     case listed([Informer.Change])

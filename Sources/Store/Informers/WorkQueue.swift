@@ -93,7 +93,6 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   public mutating func addInformer() { waiting.append(Heap()) }
 
-  /// The number of keys that are ready to be planned.
   public var depth: Int { ready.count }
 
   /// The number of keys in any state, including backoff.

@@ -13,7 +13,7 @@ extension KeySpace {
     swap(&writer.buffer, &buffer)
   }
 
-  /// Writes a RangeResponse. The request was checked by `RequestValidator.decodeValidRange`.
+  /// The request was checked by `RequestValidator.decodeValidRange`.
   public func writeRangeResponse(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -25,8 +25,7 @@ extension KeySpace {
     }
   }
 
-  /// Writes the TxnResponse of a Txn that only reads. It was checked by
-  /// `RequestValidator.transaction`.
+  /// The request was checked by `RequestValidator.transaction`.
   public func writeReadOnlyTxnResponse(
     _ request: TxnRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -76,7 +75,7 @@ extension KeySpace {
     }
   }
 
-  /// Writes a CertificateRolesGetResponse. Requires the administrator role.
+  /// Requires the administrator role.
   public func writeCertificateRolesResponse(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {

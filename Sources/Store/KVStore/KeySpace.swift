@@ -22,7 +22,6 @@ public struct KeySpaceConfiguration: Hashable, Sendable {
 /// write creates revision 2.
 public struct KeySpace: ~Copyable {
   let configuration: KeySpaceConfiguration
-  /// The newest revision.
   public internal(set) var revision: Int64 = 1
   /// The revision of the last compaction. It starts at -1 as in etcd, so that Compact(0) succeeds
   /// once.

@@ -26,7 +26,7 @@ public enum RequestValidator {
     return request
   }
 
-  /// Decodes and validates a Txn. `operationsMax` is `--max-txn-ops`.
+  /// `operationsMax` is `--max-txn-ops`.
   public static func decodeValidTransaction(
     _ body: Bytes, operationsMax: Int = Limits.transactionOperationsMax
   ) throws(KVError) -> TxnRequest {
@@ -51,7 +51,6 @@ public enum RequestValidator {
     return request
   }
 
-  /// Validates a certificate roles document.
   public static func validateCertificateRoles(_ document: Bytes) throws(KVError) {
     do throws(CertificateRolesError) {
       _ = try CertificateRoles(parsing: document)

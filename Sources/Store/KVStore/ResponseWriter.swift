@@ -42,7 +42,7 @@ struct ResponseWriter {
     return !isTooLarge
   }
 
-  /// Writes the response header. It is field 1 in all etcd messages.
+  /// The header is field 1 in all etcd messages.
   mutating func writeHeader(_ revision: Int64, _ form: HeaderForm = .full, field: UInt32 = 1) {
     guard isEnabled else { return }
     switch form {

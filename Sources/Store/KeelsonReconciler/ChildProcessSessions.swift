@@ -27,8 +27,7 @@ final class ChildProcessSessions {
     try sendSessionsToWatchdog()
   }
 
-  /// Removes a session. Call this before the session leader is reaped, because its ID could then be
-  /// reused.
+  /// Call this before the session leader is reaped, because its ID could then be reused.
   func remove(_ id: Int32) {
     if ids.remove(id) != nil { try? sendSessionsToWatchdog() }
   }

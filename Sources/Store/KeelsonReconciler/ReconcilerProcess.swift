@@ -24,7 +24,7 @@ final class ReconcilerProcess {
   private var port: HealthServer?
   private var cancellations: [Bytes: () -> Void] = [:]
 
-  /// Starts the reconciler. `onStopped` is called once, after `stop` or a permanent error.
+  /// `onStopped` is called once, after `stop` or a permanent error.
   init(
     _ options: ReconcilerOptions, client: StoreClient, loop: EventLoop, runner: @escaping Runner,
     onStopped: @escaping (Store.Failure?) -> Void

@@ -27,7 +27,7 @@ final class ReconcilerProgramRun {
   private var failure: String?
   private var killTimer: LoopTimer?
 
-  /// Starts the program. The output of a deletion is discarded.
+  /// The output of a deletion is discarded.
   init(
     _ specification: ProcessSpecification, _ run: PrefixReconciler.Run, gracePeriod: Duration,
     sessions: ChildProcessSessions, loop: EventLoop,

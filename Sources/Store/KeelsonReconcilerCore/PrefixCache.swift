@@ -30,7 +30,7 @@ struct PrefixCache {
     return deleted.compactMap { set($0, nil) } + list.compactMap { applyWatchEvent($0.key, $0) }
   }
 
-  /// Applies one watch event. Returns nil if the cache already had that state.
+  /// Returns nil if the cache already had that state.
   mutating func applyWatchEvent(_ fullKey: Bytes, _ value: KeyValue?) -> Change? {
     // Slices would keep the whole response in memory.
     let entry = value.map {

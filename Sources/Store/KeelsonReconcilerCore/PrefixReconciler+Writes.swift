@@ -51,7 +51,7 @@ extension PrefixReconciler {
     sendTransaction(key, job, if: [], [putRequest(record.encoded, at: key, in: .markers)])
   }
 
-  /// Deletes the actual key and the marker. If the key is desired again, it is already queued.
+  /// If the key is desired again, it is already queued.
   mutating func deleteActualKeyAndMarker(_ key: Bytes, _ job: KeyJob) {
     jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)

@@ -27,7 +27,6 @@ public struct PrefixReconciler: Core {
     public var adoptsKeys = false
     /// In batch mode, how long the desired keys must be unchanged before a run.
     public var debounce = Duration.milliseconds(250)
-    /// Whether the reconciler stops after it has run each key once.
     public var runsOnce = false
     /// The interval at which unchanged keys are run again, or nil for never.
     public var resync: Duration?
@@ -112,7 +111,6 @@ public struct PrefixReconciler: Core {
     static let leaderOnly: [WatchedPrefix] = [.desired, .actual, .markers]
   }
 
-  /// The purpose of a request in flight.
   enum RequestPurpose: Equatable {
     case grant(sentAt: Instant)
     case keepAlive(lease: Int64, sentAt: Instant)
@@ -298,11 +296,9 @@ public struct PrefixReconciler: Core {
 }
 
 extension StoreResult {
-  /// The status with which the store rejected the request.
   var rejection: EtcdStatus? {
     if case .rejected(let status) = self { status } else { nil }
   }
 
-  /// The reason for a failed request, for the log.
   var failureReason: String { rejection?.text ?? "no response from the store" }
 }

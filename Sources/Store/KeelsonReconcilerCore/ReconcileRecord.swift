@@ -17,7 +17,7 @@ public struct ReconcileRecord: Equatable, Sendable {
   /// The desired key's revision in the run that failed; 0 for a deletion.
   public var errorRevision: Int64 = 0
 
-  /// Decodes a marker. A malformed marker results in an empty record.
+  /// A malformed marker results in an empty record.
   public init(_ marker: Bytes) {
     let end = marker.firstOffset { $0 == UInt8(ascii: "\n") }
     guard let fields = try? JSONValue(parsing: marker.prefix(end ?? marker.count)) else { return }

@@ -13,7 +13,6 @@ import EtcdAPI
 /// the same actual prefix join the same election. If every host runs the program, each writes under
 /// `ACTUAL<host>/` and has its election and markers under `/reconcilers/<ACTUAL>/hosts/<host>/`.
 public struct ReconcilerPrefixes: Hashable, Sendable {
-  /// The reason why a pair of prefixes is invalid.
   public enum Failure: Error, Equatable, CustomStringConvertible {
     case empty
     case overlapping(desired: String, actual: String)
@@ -44,7 +43,6 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
   public let isBatch: Bool
   private let host: String?
 
-  /// The name of the only actual key in batch mode.
   public static let batchKey: Bytes = "all"
   /// The maximum length of a key without its prefix.
   public static let keyBytesMax = 4096

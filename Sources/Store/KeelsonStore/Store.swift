@@ -39,7 +39,6 @@ public final class Store: Sendable {
   package let loop: EventLoop
   let activities = BackgroundTasks()
 
-  /// The number of keys in one response of `list`.
   private static let pageKeysMax: Int64 = 500
 
   /// Creates a client. Throws if the options are invalid, but not if the store is down.

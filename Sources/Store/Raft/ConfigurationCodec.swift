@@ -19,7 +19,6 @@ extension ClusterConfiguration {
     return buffer.take()
   }
 
-  /// Decodes the output of `encoded`. Returns nil if the payload is malformed.
   public init?(decoding payload: Bytes) {
     var reader = ByteReader(payload)
     var lists: [[NodeID]] = []

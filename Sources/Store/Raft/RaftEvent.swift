@@ -90,9 +90,7 @@ public struct RoleChange: Hashable, Sendable {
 public enum ProposalError: Error, Hashable, Sendable {
   /// This node is not the leader. `leader` is the node to forward the proposal to, if known.
   case notLeader(leader: NodeID?)
-  /// The uncommitted entries have reached their size limit.
   case tooManyUncommittedBytes
-  /// A leadership transfer is in progress.
   case transferring
   /// A configuration change is in progress, or this leader has not yet committed its first entry
   /// (thesis §4.1).

@@ -7,7 +7,6 @@ import Base
 struct RaftLog {
   /// The last compacted entry. The state machine's snapshot covers it.
   private(set) var base: EntryID
-  /// The highest index that has been persisted.
   private(set) var durableIndex: LogIndex
   /// The configurations, by ascending index at which they take effect. The first is at or before
   /// `base`.

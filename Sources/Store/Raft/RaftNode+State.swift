@@ -41,7 +41,6 @@ struct FollowerState {
 struct VoteTally {
   /// The responses received, at most one per voter.
   var votes: [(voter: NodeID, isGranted: Bool)] = []
-  /// Whether a leader requested this election to transfer leadership.
   let isTransfer: Bool
   /// The persist request for this node's own vote. Nil once the vote is counted, and in a pre-vote.
   var ownVotePersist: PersistSequence?

@@ -27,7 +27,7 @@ struct ReadIndexRounds {
   private var unconfirmed = Deque<Round>()
   private(set) var waiting: [Origin] = []
 
-  /// Queues a read. Returns false if too many reads are waiting.
+  /// Returns false if too many reads are waiting.
   mutating func add(_ read: Origin) -> Bool {
     guard waiting.count < ReadIndexRounds.waitingMax else { return false }
     waiting.append(read)

@@ -10,7 +10,6 @@ final class ClientCoreRunner {
   private let loop: EventLoop
   private let connections: ConnectionTable
   private var streams: [ClientCore.StreamID: any MemberStream] = [:]
-  /// The connection that is reused between calls.
   private var currentConnection: (endpoint: Int, connection: any MemberConnection)?
   /// The log of store outages. Nil if each failure is reported to the caller instead.
   var outages: ConnectionOutageLogger?

@@ -47,7 +47,7 @@ final class ResultQueue<Element: Sendable>: Sendable {
     return try result.get()
   }
 
-  /// Cancels the producer and fails the waiting reader. Can be called from any thread.
+  /// Can be called from any thread.
   func cancel() {
     loop.submit { [self] in
       guard state.value.terminalError == nil else { return }

@@ -181,8 +181,7 @@ public final class StoreClient: Sendable {
 
   // MARK: - Leases
 
-  /// Grants a lease. `ttl` is in seconds and is raised to the store's minimum. With ID 0, the store
-  /// chooses the ID.
+  /// `ttl` is in seconds and is raised to the store's minimum. With ID 0, the store chooses the ID.
   public func leaseGrant(
     ttl: Int64, id: Int64 = 0
   ) async throws(StoreError) -> LeaseGrantResponse {
@@ -204,7 +203,7 @@ public final class StoreClient: Sendable {
     try await call(.leases())
   }
 
-  /// Renews the lease once. Throws `leaseExpired` if the lease does not exist.
+  /// Throws `leaseExpired` if the lease does not exist.
   public func keepAliveOnce(id: Int64) async throws(StoreError) -> LeaseKeepAliveResponse {
     let response: LeaseKeepAliveResponse = try await call(
       .leaseKeepAlive(LeaseKeepAliveRequest(id: id)))

@@ -6,9 +6,7 @@ public enum CallFailure: Error, Hashable, Sendable {
   case notSent(ConnectionFailure)
   /// The connection broke after the request was sent, so its outcome is unknown.
   case lost(ConnectionFailure)
-  /// The attempt timed out.
   case deadline
-  /// The member responded with this error status.
   case status(EtcdStatus)
   /// A certificate or key file could not be used, so trying another member would not help.
   case credentials(path: String, reason: String)

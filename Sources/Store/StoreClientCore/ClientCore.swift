@@ -62,7 +62,6 @@ public struct ClientCore: Core {
     case cancelWatch(StoreWatchID)
     /// The result of a `call` effect.
     case responded(StreamID, Result<Bytes, CallFailure>)
-    /// A message on an open stream.
     case received(StreamID, Bytes)
     /// The end of an open stream. The failure is nil if the member ended it with status OK.
     case ended(StreamID, CallFailure?)
@@ -84,7 +83,6 @@ public struct ClientCore: Core {
     case wake(at: Instant)
   }
 
-  /// A result that is reported to the user of the client.
   public enum Report: Hashable, Sendable {
     case responded(StoreCallID, MethodPath, Result<Bytes, StoreError>)
     /// A batch of watch events, or the failure that ends the watch.

@@ -11,7 +11,7 @@ public struct BackupSummary: Sendable {
     numbers = (revision, Int64(keys), Int64(bytes))
   }
 
-  /// Returns the summary in `format`, which is the value of `--write-out`.
+  /// `format` is the value of `--write-out`.
   public func text(format: String) throws(CommandFailure) -> String {
     let (revision, keys, bytes) = numbers
     let cells = [

@@ -9,7 +9,6 @@ public struct ClientConfiguration: Hashable, Sendable {
   /// A warning for standard error, set if the endpoints may not be the ones that the user expects.
   public var notice: String?
 
-  /// Declares the flags that all store client commands accept.
   public static func declareFlags(_ flags: inout FlagSet) {
     flags.declare(
       "endpoints", .text,

@@ -21,7 +21,6 @@ public struct CommandConsole: Sendable {
   public var readBucket: BucketReader
   public var environment: [String: String]
   public var isRoot: Bool
-  /// Whether standard output is a terminal.
   public var isTerminal: Bool
   public var write: @Sendable (Bytes) -> Void
   public var writeError: @Sendable (Bytes) -> Void

@@ -51,7 +51,6 @@ extension CommandFailure {
 }
 
 extension StoreError {
-  /// The suggested fix, printed after the error.
   fileprivate var hint: String? {
     switch self {
     case .timedOut(let cause?):

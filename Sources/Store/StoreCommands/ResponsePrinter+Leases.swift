@@ -28,7 +28,7 @@ extension ResponsePrinter {
     }
   }
 
-  /// Prints a lease's TTL. `withKeys` is true if the lease's keys were requested.
+  /// `withKeys` is true if the lease's keys were requested.
   func render(
     _ response: LeaseTimeToLiveResponse, withKeys: Bool, into out: inout ByteBuffer
   ) throws(CommandFailure) {

@@ -36,7 +36,6 @@ enum ScriptTokenizer {
     return words
   }
 
-  /// Returns the index of the closing quote of the word at the start, or nil if there is none.
   private static func closingQuote(of text: Substring) -> Substring.Index? {
     var index = text.index(after: text.startIndex)
     while index < text.endIndex {

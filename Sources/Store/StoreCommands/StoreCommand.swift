@@ -186,7 +186,6 @@ struct CommandSession: Sendable {
     }
   }
 
-  /// Writes the output of `build` to standard output.
   func writeOutput(
     _ build: (inout ByteBuffer) throws(CommandFailure) -> Void
   ) throws(CommandFailure) {
@@ -202,7 +201,6 @@ struct CommandSession: Sendable {
 }
 
 extension FlagValues {
-  /// Fails with etcdctl's `message` unless there are exactly `count` operands.
   func requireOperands(_ count: Int, _ message: String) throws(CommandFailure) {
     if operands.count != count { throw CommandFailure(.badArguments, message) }
   }

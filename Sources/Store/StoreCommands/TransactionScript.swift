@@ -7,7 +7,6 @@ struct TransactionScript: Hashable, Sendable {
   enum Section: Hashable, Sendable, CaseIterable {
     case compares, success, failure
 
-    /// The prompt that `--interactive` prints before the section.
     var prompt: String {
       switch self {
       case .compares: "compares:"

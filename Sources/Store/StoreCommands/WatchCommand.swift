@@ -71,7 +71,6 @@ extension StoreCommand {
 }
 
 extension CommandSession {
-  /// Prints events until the watch ends or the per-event program fails.
   fileprivate func printEvents(
     _ watch: StoreWatch, _ arguments: WatchArguments
   ) async throws(CommandFailure) {

@@ -49,7 +49,7 @@ public struct CallTable: Sendable {
     return .request(origin, call.method, call.identity, body: body)
   }
 
-  /// Handles the end of the client's messages. Throws if a unary call has received no request.
+  /// Throws if a unary call has received no request.
   public func handleHalfClose(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
     guard let call = calls[origin] else { return nil }
     if call.method.isStream { return .halfClosed(origin, call.method) }

@@ -36,9 +36,7 @@ final class ClientPort: HTTPServerDelegate {
   var probes = HealthProbeTracker()
   var healthWatches = HealthWatches()
   var checksums = BackupChecksums()
-  /// Whether this member is a learner, which serves only the methods that etcd's learners serve.
   var isLearner = false
-  /// The streams that must be closed when the member has no leader.
   var streamsRequiringLeader: Set<RequestOrigin> = []
   var ticksWithoutLeader = 0
   /// Whether the member's disk is not responding, and clients must use another member.
@@ -47,7 +45,6 @@ final class ClientPort: HTTPServerDelegate {
   /// unowned reference is costly.
   private(set) var owner: StoreServer?
   private(set) var server: HTTPServer?
-  /// The server of `--listen-metrics-urls`.
   private var metricsServer: HTTPServer?
   private let metricsDelegate = MetricsPort()
 

@@ -8,7 +8,6 @@ public enum MethodRoute: Hashable, Sendable {
   case core(RPCMethod)
   /// grpc.health.v1.Health, which the server handles itself.
   case healthCheck, healthWatch
-  /// The method does not exist, so the stream ends with this status.
   case unimplemented(EtcdStatus)
 }
 

@@ -191,7 +191,7 @@ final class StoreMetrics: Sendable {
     startedCalls[Int(method.rawValue)].increment()
   }
 
-  /// Counts a finished call. `code` is its gRPC status code.
+  /// `code` is the call's gRPC status code.
   func recordCallEnd(_ method: RPCMethod, code: UInt32) {
     if code == 0 {
       if !method.isStream, !method.isServerStream { recordSentMessage(method) }

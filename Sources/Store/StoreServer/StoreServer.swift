@@ -22,7 +22,6 @@ final class StoreServer: PeerTransportDelegate {
   let metrics: StoreMetrics
   private let peerMetrics: PeerMetrics
   private let dependencies: Dependencies
-  /// The cluster identity that is stored in the data directory.
   private var clusterIdentity: ClusterIdentity
   private let host: CoreHost<StoreMember>
   private var peers: PeerTransport?
@@ -32,7 +31,6 @@ final class StoreServer: PeerTransportDelegate {
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
-  /// Whether the member has stopped because of a damaged file.
   private var isDamaged = false
   private var hasFoundDamageAtExit = false
   private var notification = SystemdNotifier()
@@ -41,7 +39,6 @@ final class StoreServer: PeerTransportDelegate {
   private var appliedCommandCount: UInt64 = 0
   private var servedRangeCount: UInt64 = 0
 
-  /// The components that the process sets up before the member.
   struct Dependencies {
     let disk: DiskThread
     let mark: AppliedMarkFile
@@ -52,7 +49,6 @@ final class StoreServer: PeerTransportDelegate {
     let wal: WALDirectory?
   }
 
-  /// The reason why the member stopped running in this process.
   enum Termination: Equatable {
     case exit(code: Int32)
     /// The data directory is outdated, and is marked for `MemberRebuild`.

@@ -31,7 +31,6 @@ struct StartupCatchUp {
   private var reads: [WaitingRead] = []
   private var watches: [HeldWatch] = []
 
-  /// A watch request that waits for the catch-up to complete.
   struct HeldWatch {
     let origin: RequestOrigin
     let identity: ClientIdentity?

@@ -5,7 +5,6 @@ public import KVStore
 public struct RequestOrigin: Hashable, IntegerKey, Sendable {
   /// The connection ID, unique within the process.
   public let connection: UInt64
-  /// The HTTP/2 stream identifier.
   public let stream: UInt32
 
   public init(connection: UInt64, stream: UInt32) {
@@ -34,13 +33,10 @@ public enum RPCMethod: UInt8, Sendable, CaseIterable {
   case roleAdd, roleGet, roleList, roleDelete, roleGrantPermission, roleRevokePermission
   case lock, unlock, campaign, proclaim, leader, observe, resign
 
-  /// Whether the method is a bidirectional stream.
   public var isStream: Bool { self == .watch || self == .leaseKeepAlive }
 
-  /// Whether one request has many responses.
   public var isServerStream: Bool { self == .snapshot || self == .rangeStream || self == .observe }
 
-  /// Whether the call may stay open indefinitely.
   public var isLongLived: Bool {
     isStream || self == .lock || self == .campaign || self == .observe
   }

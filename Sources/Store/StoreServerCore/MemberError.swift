@@ -4,9 +4,7 @@ public import WAL
 
 /// The reason why a member cannot start from its data directory. The directory was not changed.
 public enum MemberError: Error, Equatable {
-  /// The directory belongs to another cluster.
   case otherCluster(found: UInt64, expected: UInt64)
-  /// The directory belongs to another member of this cluster.
   case otherMember(found: NodeID, expected: NodeID)
   /// The directory has data but no identity file. The member's votes may be lost, so it must not
   /// use its old ID: remove it from the cluster, empty the directory and add it again.

@@ -71,9 +71,7 @@ public enum MemberReport: Equatable, Sendable {
   case roundTrip(to: NodeID, Duration)
   /// A peer sent a frame that this version cannot decode.
   case malformedFrame(from: NodeID, PeerFrameError)
-  /// A peer has reported that its data is damaged.
   case peerDamaged(NodeID)
-  /// A peer has a different key-value hash at this revision.
   case hashMismatch(NodeID, revision: Int64)
 }
 

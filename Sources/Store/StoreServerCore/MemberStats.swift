@@ -58,7 +58,6 @@ public struct MemberCounters: Sendable {
   public var readsFailed: UInt64 = 0
   /// Read index requests that failed, for example at a leader change, and were sent again.
   public var readsRetried: UInt64 = 0
-  /// The number of range requests received.
   public var ranges: UInt64 = 0
   public var readOnlyTransactions: UInt64 = 0
   public var watchEvents: UInt64 = 0

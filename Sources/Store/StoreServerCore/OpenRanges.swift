@@ -49,7 +49,6 @@ struct RangeReadsInProgress {
 
   var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
   var hasWork: Bool { count > congested.count }
-  /// Whether more ranges may start in this step.
   var hasKeyBudget: Bool { keysRead < Self.keysPerMemberStep }
 
   mutating func resetKeyBudget() { keysRead = 0 }

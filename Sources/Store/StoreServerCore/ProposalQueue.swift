@@ -13,7 +13,6 @@ struct ProposalQueue {
   private var deferred: [KVCommand] = []
   /// The term for which the queued writes of other members were forwarded.
   private var forwardedTerm = Term.zero
-  /// The time of the last requested wake-up.
   private var wakeTime: Instant?
 
   /// While the log is being written, commands are batched up to this size or delay. They are then

@@ -10,8 +10,7 @@ struct WaitingRead {
   let query: Query
   let deadline: Instant
 
-  /// The kind of read. Large requests are `indirect`, so that the most common case is cheap to
-  /// move.
+  /// Large requests are `indirect`, so that the most common case is cheap to move.
   enum Query {
     /// A plain get of one key at the current revision.
     case key(Bytes)
@@ -70,21 +69,18 @@ struct ReadQueue {
   /// The remaining reads of the round being served, in reverse order so that none is copied.
   private var serving: [WaitingRead] = []
 
-  /// Adds a linearizable read.
   mutating func addLinearizable(_ read: consuming WaitingRead) {
     waiting.append(read)
     count += 1
     addedCount += 1
   }
 
-  /// Adds a serializable read.
   mutating func addSerializable(_ read: WaitingRead) {
     ready.append(read)
     count += 1
   }
 
-  /// Starts a round for the waiting reads. Returns nil if there are none, or too many rounds are in
-  /// progress.
+  /// Returns nil if no reads are waiting, or too many rounds are in progress.
   mutating func startRound() -> ReadContext? {
     guard !waiting.isEmpty, rounds.count < Self.roundsMax else { return nil }
     let context = ReadContext(nextContext)

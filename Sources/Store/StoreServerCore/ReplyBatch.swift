@@ -11,7 +11,6 @@ public struct ReplyBatch: Sendable {
     /// The start of a unary response of `byteCount` bytes. Its `part` items and an `end` follow.
     case longResponse(RequestOrigin, byteCount: Int)
     case part(RequestOrigin, bytes: Range<Int>)
-    /// The stream ends with this status.
     case end(RequestOrigin, EtcdStatus)
   }
 

@@ -26,7 +26,6 @@ struct SnapshotReceiver {
     var buffer = ByteBuffer()
     /// The number of chunks that are still expected for the last request.
     var expectedChunks = 0
-    /// Ticks since the last chunk.
     var idleTicks = 0
 
     var hasAllFiles: Bool { manifest != nil && missing.isEmpty }

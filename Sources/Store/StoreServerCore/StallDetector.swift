@@ -24,7 +24,6 @@ public enum StallReason: Hashable, Sendable {
 ///
 /// It counts ticks, so a suspended process does not mistake the suspension for a stall.
 struct StallDetector {
-  /// A member's state at a tick.
   struct Observation {
     /// The oldest disk request that has not completed.
     var diskRequest: DiskToken?
@@ -49,8 +48,8 @@ struct StallDetector {
     self.timeoutTicks = timeoutTicks
   }
 
-  /// Handles a tick. Returns true if this member is the leader and must propose an entry to test
-  /// how fast the other members' disks are.
+  /// Returns true if this member is the leader and must propose an entry to test how fast the other
+  /// members' disks are.
   mutating func tick(_ member: Observation) -> Bool {
     if member.diskRequest == nil || member.diskRequest != diskRequest {
       (diskRequest, diskTicks, measuredFrom, stall) = (member.diskRequest, 0, nil, nil)

@@ -56,7 +56,6 @@ extension StoreMember {
     }
   }
 
-  /// The header of a response at the applied state.
   public var header: ResponseHeader {
     ResponseHeader(
       clusterID: configuration.clusterID, memberID: configuration.id.value,

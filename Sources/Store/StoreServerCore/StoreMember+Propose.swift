@@ -28,7 +28,6 @@ extension StoreMember {
       || proposalQueue.bytes >= configuration.limits.queuedWriteBytesMax
   }
 
-  /// Proposes the queued writes, or forwards them to the leader.
   mutating func proposeOrForwardWrites() {
     guard !proposalQueue.isEmpty else { return }
     if raft.role == .leader {

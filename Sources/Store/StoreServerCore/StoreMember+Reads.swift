@@ -5,7 +5,6 @@ import Protobuf
 import Raft
 
 extension StoreMember {
-  /// Starts read index rounds for the waiting linearizable reads.
   mutating func startReadRounds() {
     while raft.leader != nil, let context = reads.startRound() { stepRaft(.read(context)) }
   }

@@ -5,7 +5,6 @@ import Raft
 import WAL
 
 extension StoreMember {
-  /// The newest revision that this member has applied.
   public var revision: Int64 { keySpace.revision }
 
   /// The revision up to which this member's history is compacted; 0 before the first compaction.

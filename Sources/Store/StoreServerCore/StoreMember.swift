@@ -26,7 +26,6 @@ public struct StoreMember: ~Copyable, Core {
   var raft: RaftNode
   var log: WriteAheadLog
   var keySpace: KeySpace
-  /// The last entry that the key space has applied.
   var applied: EntryID
   /// When the last batch was applied. The cluster time does not include the time since then.
   var appliedAt: Instant
@@ -62,7 +61,6 @@ public struct StoreMember: ~Copyable, Core {
   var keepAlives = KeepAliveStreams()
   /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
-  /// The clients that wait for a defragmentation to finish.
   var defragmenting: [RequestOrigin] = []
   /// Whether watchers have more events than the last step could send.
   var isWatchBacklogged = false
@@ -89,7 +87,7 @@ public struct StoreMember: ~Copyable, Core {
 
   // MARK: - Events
 
-  /// Handles the events and appends the resulting effects. Does nothing after a `.stop` effect.
+  /// Does nothing after a `.stop` effect.
   public mutating func step(
     _ events: [MemberEvent], at moment: ClockReading, into effects: inout [MemberEffect]
   ) {

@@ -9,7 +9,6 @@ struct SystemProposals {
   }
 
   private var numbers: [UInt64?] = [nil, nil, nil, nil, nil]
-  /// The number of ticks with a leader but without certificate roles.
   var ticksWithoutRoles = 0
 
   mutating func record(_ topic: WriteKind, number: UInt64) {

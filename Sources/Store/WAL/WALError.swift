@@ -12,10 +12,8 @@ public enum WALError: Error, Equatable {
   case poisoned
   case disk(DiskError)
 
-  /// The kind of damage that `corrupt` reports.
   public enum Damage: Hashable, Sendable {
     case missingSegment
-    /// The segment's first sector is corrupt.
     case segmentHeader
     /// The batch that starts there fails its checks, or the file ends before it.
     case batch

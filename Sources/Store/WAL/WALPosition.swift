@@ -8,7 +8,6 @@ public struct WALPosition: Hashable, Comparable, Sendable, CustomStringConvertib
     self.offset = offset
   }
 
-  /// The position before all others.
   public static let zero = WALPosition(generation: 0, offset: 0)
 
   public static func < (left: WALPosition, right: WALPosition) -> Bool {

@@ -111,7 +111,7 @@ struct WALReader {
       generation: header.generation, offset: UInt64(WALSegment.sectorBytes))
   }
 
-  /// Continues in the next segment. Returns false if the log ends before it.
+  /// Returns false if the log ends before this segment.
   private mutating func continueInSegment(_ generation: UInt64, _ bytes: Bytes) throws(WALError)
     -> Bool
   {
@@ -330,7 +330,7 @@ struct WALReplay {
     }
   }
 
-  /// Applies a record. Returns false if entries are missing before it.
+  /// Returns false if entries are missing before the record.
   mutating func apply(_ record: WALRecord) -> Bool {
     switch record {
     case .hardState(let state):

@@ -36,7 +36,6 @@ public enum WALRecord: Hashable, Sendable {
     return false
   }
 
-  /// The bytes that follow the record's header.
   var payload: Bytes {
     switch self {
     case .hardState(let state):

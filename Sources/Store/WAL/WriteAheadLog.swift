@@ -37,7 +37,6 @@ public struct WriteAheadLog: Sendable {
       self.spareStepBytes = spareStepBytes
     }
 
-    /// The maximum payload size of one entry.
     public var entryBytesMax: Int {
       segmentBytes - WALSegment.sectorBytes - WALBatchHeader.bytes - WALRecord.headerBytes
     }
@@ -78,7 +77,6 @@ public struct WriteAheadLog: Sendable {
   public private(set) var hardState: HardState
   /// The last entry that was flushed, or the entry that precedes the log if it is empty.
   public private(set) var last: EntryID
-  /// The durable end of the log.
   public private(set) var durable: WALPosition
   /// Bytes of the batches flushed since the log was opened, with their padding.
   public private(set) var flushedBytes: UInt64 = 0
@@ -145,7 +143,6 @@ public struct WriteAheadLog: Sendable {
 
   // MARK: - Appending
 
-  /// Whether any request is waiting for a flush.
   public var hasWaiting: Bool { !waiting.isEmpty }
 
   public var isWriting: Bool {
@@ -153,7 +150,6 @@ public struct WriteAheadLog: Sendable {
     return false
   }
 
-  /// Queues a request for the next flush.
   public mutating func append(_ request: PersistRequest) {
     if let state = request.hardState {
       waiting.append(.record(.hardState(state)))
@@ -213,8 +209,7 @@ public struct WriteAheadLog: Sendable {
     return operations
   }
 
-  /// Records that the outstanding flush is durable. Returns the last request that it completed, if
-  /// any.
+  /// Returns the last request that the flush completed, if any.
   public mutating func recordFlushCompleted() -> PersistSequence? {
     guard case .writing(let end, let sequence) = phase else {
       preconditionFailure("no flush is outstanding")
@@ -225,8 +220,7 @@ public struct WriteAheadLog: Sendable {
     return sequence
   }
 
-  /// Records that the outstanding flush failed. It is no longer known what is durable, so all
-  /// further writes fail.
+  /// It is no longer known what is durable, so all further writes fail.
   public mutating func recordFlushFailed() {
     phase = .poisoned
   }
@@ -426,7 +420,6 @@ public struct WriteAheadLog: Sendable {
     return operations
   }
 
-  /// Records that the operations from `prepareSpareSegment` have completed.
   public mutating func recordSparePrepared() {
     guard var spare = partialSpare, spare.isWriting else {
       preconditionFailure("no piece of a spare is under way")

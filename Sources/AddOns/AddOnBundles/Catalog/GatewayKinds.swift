@@ -72,7 +72,6 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     listSchema(of: item).merging(["maxItems": .integer(count)])
   }
 
-  /// Returns an enum schema whose default is the first value.
   private static func enumSchema(_ values: JSONValue...) -> JSONValue {
     text.merging(["enum": .array(values), "default": values[0]])
   }

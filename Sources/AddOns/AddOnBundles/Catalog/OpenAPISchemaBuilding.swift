@@ -8,12 +8,11 @@ extension OpenAPISchemaBuilding {
   static var boolean: JSONValue { ["type": "boolean"] }
   static var integer: JSONValue { ["type": "integer"] }
 
-  /// Returns an object schema. kubectl rejects fields that the schema does not list.
+  /// kubectl rejects fields that the schema does not list.
   static func objectSchema(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {
     ["type": "object", "properties": properties, "required": required]
   }
 
-  /// Returns an object schema that preserves unknown fields.
   static func openObjectSchema(_ properties: JSONValue = [:], required: JSONValue = []) -> JSONValue
   {
     JSONMergePatch.apply(

@@ -20,7 +20,6 @@ enum RBAC {
       for: ["apiGroup": .string(group), "kind": "User", "name": .string(user)])
   }
 
-  /// Returns a service account, a role of the same name, and their binding.
   static func serviceAccountWithRole(_ name: String, in namespace: String, _ rules: JSONValue)
     -> [JSONValue]
   {
@@ -31,7 +30,7 @@ enum RBAC {
       + roleAndBinding(name, in: namespace, rules, for: subject)
   }
 
-  /// Returns a role and its binding. Without a namespace, they are cluster-wide.
+  /// Without a namespace, the role and its binding are cluster-wide.
   static func roleAndBinding(
     _ name: String, in namespace: String?, _ rules: JSONValue, for subject: JSONValue
   ) -> [JSONValue] {

@@ -19,8 +19,7 @@ public struct BuildContext {
   private static let gibibytesMax: UInt64 = 8
   private static let filesMax = 500_000
 
-  /// Lists the files of a directory. If `inline` is set, it is used as the text of the Dockerfile
-  /// instead of the file.
+  /// If `inline` is set, it is used as the text of the Dockerfile instead of the file.
   public init(directory: String, dockerfile: String, inline: String? = nil) throws {
     let path = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(directory)/\(dockerfile)"
     self.directory = directory
@@ -75,8 +74,7 @@ public struct BuildContext {
 
   var summary: String { "\(fileCount) files, \((sizeBytes + 1023) / 1024) KiB" }
 
-  /// Adds a directory's contents. `prefix` is empty, or the relative path of a subdirectory with a
-  /// trailing slash.
+  /// `prefix` is empty, or the relative path of a subdirectory with a trailing slash.
   private mutating func addContents(of prefix: String) throws {
     for name in try withPathInErrors("\(directory)/\(prefix)", { try Files.list($0) }).sorted() {
       let relative = prefix + name

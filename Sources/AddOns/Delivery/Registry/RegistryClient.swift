@@ -19,7 +19,7 @@ public struct RegistryClient: Sendable {
   private static let partBytes = 16 << 20
   private static let timeout = Duration.seconds(300)
 
-  /// Creates a client. `tls` must specify the cluster's CA and the caller's certificate.
+  /// `tls` must specify the cluster's CA and the caller's certificate.
   public init(tls: TLSSettings, password: String, loop: EventLoop) throws(CryptoError) {
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
     authorization = Bytes("Basic " + Base64.encode(Bytes("\(RegistryServerRole.user):\(password)")))
@@ -62,8 +62,7 @@ public struct RegistryClient: Sendable {
     try await send("PUT", "\(nextUploadURL(after: response))&digest=\(digest)")
   }
 
-  /// Sends a request. Throws for an error status, except for HEAD, whose response has no error
-  /// message.
+  /// Throws for an error status, except for HEAD, whose response has no error message.
   @discardableResult
   private func send(
     _ method: Bytes, _ url: String, body: Bytes = Bytes(),

@@ -13,7 +13,6 @@ import Linux
 struct RegistryStorage {
   private let root: String
 
-  /// A directory that is named after a digest.
   struct DigestDirectory {
     let digest: ContentDigest
     let path: String

@@ -59,8 +59,8 @@ public final class RegistrySupervisor {
     try lock.unlock()
   }
 
-  /// Writes the password's hash to a file. The hash has a low cost factor, because the writer
-  /// process checks it for each request and the password is random.
+  /// The hash has a low cost factor, because the writer process checks it for each request and the
+  /// password is random.
   private func writePasswordHash() throws {
     let input = try Files.open(RegistryMountPaths.password, .read)
     var specification = ProcessSpecification(

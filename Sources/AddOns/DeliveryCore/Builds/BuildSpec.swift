@@ -16,8 +16,7 @@ public struct BuildSpec: Hashable, Sendable {
     self.repository = repository
   }
 
-  /// Returns whether a string is a valid build secret ID. The rules are those for the keys of a
-  /// Secret.
+  /// The rules are those for the keys of a Secret.
   public static func isSecretID(_ text: String) -> Bool {
     text.contains { $0 != "." }
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }

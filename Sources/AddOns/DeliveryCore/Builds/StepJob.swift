@@ -7,7 +7,6 @@ public struct StepJob: Sendable {
   private let containers: [JSONValue]
   /// The time after which the pod is stopped, or nil for no limit.
   public var timeoutSeconds: Int64?
-  /// The Secret for the volume `git`.
   public var gitSecret: String?
   /// The Secret whose keys are build secrets.
   var buildSecret: String?
@@ -21,11 +20,9 @@ public struct StepJob: Sendable {
   public enum Volume: String, CaseIterable, Sendable {
     /// Contains the source in `/work/source`.
     case work
-    /// Contains buildah's layers.
     case layers
     /// Contains the `token` and the `ca.crt` for the registry gateway.
     case registry
-    /// Contains the credentials for the Git repository.
     case git
     /// These contain the files of `buildSecret` and of `pullSecrets`, respectively.
     case secrets, logins

@@ -37,7 +37,6 @@ public struct Dockerfile: Sendable {
 
   public var lastStage: Int { stages.count - 1 }
 
-  /// Returns the index of the stage with this name or number.
   public func stageIndex(named name: String) -> Int? {
     if let index = Int(name), stages.indices.contains(index) { return index }
     return stages.lastIndex {

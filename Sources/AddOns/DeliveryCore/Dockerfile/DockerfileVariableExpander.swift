@@ -12,8 +12,7 @@ struct DockerfileVariableExpander {
   private static let depthMax = 32
   private static let bytesMax = 1 << 20
 
-  /// Returns the text with its variables expanded. Set `keepsQuotes` for a here-document, in which
-  /// quotes are ordinary text.
+  /// Set `keepsQuotes` for a here-document, in which quotes are ordinary text.
   static func expand(
     _ text: String, with variables: [String: String], in instruction: Instruction,
     keepsQuotes: Bool = false

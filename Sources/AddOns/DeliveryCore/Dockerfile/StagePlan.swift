@@ -51,13 +51,12 @@ public struct StagePlan: Sendable {
   }
 
   public var line: Int { instructions[0].line }
-  /// The step for the `ONBUILD` instructions of the base.
   public var triggerStep: BuildStep {
     BuildStep(line: line, title: "ONBUILD", settings: [], action: nil)
   }
 
-  /// Plans the stage's steps. `configuration` is the base image's configuration. `parent` is the
-  /// plan of the base, if the base is another stage.
+  /// `configuration` is the base image's configuration. `parent` is the plan of the base, if the
+  /// base is another stage.
   public mutating func planSteps(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
     .Failure)
   {

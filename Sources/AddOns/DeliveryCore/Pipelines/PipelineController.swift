@@ -16,8 +16,7 @@ public struct PipelineController: Controller, Sendable {
 
   public init() {}
 
-  /// Returns the work keys for a changed object. Each key identifies a pipeline, or a release that
-  /// no pipeline has processed yet.
+  /// Each key identifies a pipeline, or a release that no pipeline has processed yet.
   public func keysToReconcile(old: StoredObject?, new: StoredObject?, in cache: ControllerCache)
     -> [WorkKey]
   {

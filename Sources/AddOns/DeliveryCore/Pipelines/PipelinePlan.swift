@@ -18,9 +18,7 @@ struct PipelinePlan {
   private struct WatcherStatus {
     /// The sequence number of the current watcher, which is part of its name.
     var round: Int64
-    /// The last observed commit of the branch.
     var commit: String?
-    /// The error message of the last watcher, if it failed.
     var failure: String?
   }
 

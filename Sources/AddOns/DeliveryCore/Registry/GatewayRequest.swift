@@ -11,7 +11,7 @@ public import JSON
 public struct GatewayRequest: Sendable {
   private let head: HTTP1RequestHead
 
-  /// The token audience. The API server does not accept tokens for this audience.
+  /// The API server does not accept tokens for this audience.
   public static let audience = "keelson.dev/registry"
 
   private static let forwardedFields: Set<Bytes> = [

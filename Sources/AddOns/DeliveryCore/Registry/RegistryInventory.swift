@@ -25,8 +25,7 @@ public struct RegistryInventory: Sendable {
 
   public init() {}
 
-  /// Returns the unneeded blobs and manifests. `inUse` contains the digests of requests in
-  /// progress.
+  /// `inUse` contains the digests of requests in progress.
   public func unusedDigests(
     under retention: RetentionPolicy, inUse: Set<ContentDigest>, at now: WallTime
   ) -> Set<ContentDigest> {

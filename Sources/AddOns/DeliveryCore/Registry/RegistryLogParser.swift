@@ -17,7 +17,6 @@ public struct RegistryLogParser: Sendable {
   public enum Effect: Hashable, Sendable {
     /// A client requested or uploaded this blob or manifest.
     case markUsed(ContentDigest)
-    /// Write this message to the pod's own log.
     case log(String)
   }
 
@@ -50,7 +49,6 @@ public struct RegistryLogParser: Sendable {
   /// does not show which blobs the manifest references.
   public var isChangingManifest: Bool { open.values.contains(where: \.changesManifest) }
 
-  /// The digests in the requests in progress.
   public var digestsInUse: Set<ContentDigest> { Set(open.values.flatMap(\.digests)) }
 
   /// Processes the next bytes of the log, which may end in the middle of a line.

@@ -4,11 +4,9 @@ public enum RegistryMountPaths {
   public static let storage = "/var/lib/registry"
   /// The host directory with `serving.crt`, `serving.key` and `ca.crt`.
   public static let certificates = "/etc/registry/tls"
-  /// The mount path of the add-on's Secret.
   public static let secret = "/etc/registry/secret"
   public static let password = secret + "/password"
   /// An in-memory directory for the servers' configurations and htpasswd's temporary file.
   public static let scratch = "/tmp"
-  /// The file from which the writer reads the password hash.
   public static let passwordHash = scratch + "/htpasswd"
 }

@@ -9,7 +9,6 @@ public enum RegistryServerRole: String, Sendable {
   /// Serves all requests to clients that have the password.
   case writer
 
-  /// The user name for the password.
   public static let user = "keelson"
   /// The port on which the pod accepts garbage collection requests.
   public static let controlPort: UInt16 = 5002

@@ -12,7 +12,6 @@ public struct ComposeUpOperation: Sendable {
   public var removesOrphans = false
   /// Whether the run waits until all services are healthy, instead of only started.
   public var awaitsHealth = false
-  /// Whether existing volumes are expanded to the size that the translation requests.
   public var resizesVolumes = false
 
   private let projectClient: ProjectClient
@@ -136,7 +135,6 @@ public struct ComposeUpOperation: Sendable {
     }
   }
 
-  /// Throws if a claim that the project would use belongs to a volume with another name.
   public func checkClaimNames() throws(ComposeFinding) {
     if let conflict = inventory.nameConflicts(with: translation).first { throw conflict }
   }

@@ -7,8 +7,7 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Waits until a service reaches the state that `goal` describes. Error messages start with
-  /// `location`.
+  /// Error messages start with `location`.
   func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil)
     async throws
   {

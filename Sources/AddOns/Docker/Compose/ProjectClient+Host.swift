@@ -16,7 +16,6 @@ extension ProjectClient {
     return node
   }
 
-  /// Returns the problems in the cluster or on the host that prevent the project from starting.
   public func preflightErrors(to translation: ProjectTranslation) async throws -> [ComposeFinding] {
     var findings =
       try await inventory().preflightErrors(to: translation) + bindMountFindings(translation)
@@ -62,8 +61,7 @@ extension ProjectClient {
     }
   }
 
-  /// Lists objects. Returns an empty list on 403, because a user may have access to only one
-  /// namespace.
+  /// Returns an empty list on 403, because a user may have access to only one namespace.
   func listIfPermitted(_ path: String) async throws(APIFailure) -> [JSONValue] {
     do {
       return try await client.list(path)

@@ -153,7 +153,6 @@ extension ProjectClient {
     return pods.map(Container.init)
   }
 
-  /// Waits for the container of `compose run` to finish.
   public func waitForExitCode(of workload: ServiceWorkload) async throws -> Int {
     let container = try await wait(for: workload, toBe: "finished", until: \.isFinished).first
     guard let code = container?.exitCode else {

@@ -91,7 +91,7 @@ public struct ProjectClient: Sendable {
         + "namespace \(name) now allows both with the label \(ComposeMetadata.sharing)")
   }
 
-  /// Applies an object. With `dryRun`, the server only validates it.
+  /// With `dryRun`, the server only validates the object.
   public func apply(_ object: JSONValue, dryRun: Bool = false) async throws(APIFailure) {
     let write = APIWrite.apply(object.address, [:], manager: "keelson-compose")
     let response = try await client.send(
@@ -100,8 +100,7 @@ public struct ProjectClient: Sendable {
     _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
-  /// Creates or updates a workload. It does not use server-side apply, which would reject a
-  /// container port that is published twice.
+  /// Does not use server-side apply, which would reject a container port that is published twice.
   func createOrReplace(workload: JSONValue, over existing: ServiceWorkload?) async throws {
     let address = workload.address
     do {
@@ -122,7 +121,7 @@ public struct ProjectClient: Sendable {
 }
 
 extension JSONValue {
-  /// The object's address. Every object of a `ProjectTranslation` has one.
+  /// Every object of a `ProjectTranslation` has an address.
   var address: ObjectAddress {
     guard let address = ObjectAddress(of: self) else { preconditionFailure("a nameless object") }
     return address

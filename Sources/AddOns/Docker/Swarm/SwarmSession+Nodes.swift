@@ -4,7 +4,7 @@ import KubeClient
 import KubeClientCore
 
 extension SwarmSession {
-  /// Updates a node. It does not wait for a drain: the tasks exit within their grace periods.
+  /// Does not wait for a drain: the tasks exit within their grace periods.
   public func update(
     _ node: SwarmNode, to availability: SwarmNode.Availability?, adding: [String],
     removing: [String]

@@ -38,7 +38,6 @@ extension SwarmSession {
     ProjectLogs(of: [spec.workload.name], by: projectClient(spec.namespace), output: output)
   }
 
-  /// Validates the workload with a dry run.
   func validateWithDryRun(_ plan: ServicePlan) async throws {
     try await ensureNamespace(named: plan.spec.namespace)
     try await ComposeUpOperation(plan.translation, by: projectClient(plan.spec.namespace))

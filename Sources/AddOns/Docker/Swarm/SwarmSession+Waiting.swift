@@ -28,7 +28,6 @@ extension SwarmSession {
     }
   }
 
-  /// Waits until no task of these services is left.
   public func awaitTermination(of services: [SwarmService], within limit: Duration) async throws {
     for spec in services.map(\.spec) {
       guard

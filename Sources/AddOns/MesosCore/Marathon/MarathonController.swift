@@ -29,8 +29,7 @@ public struct MarathonController: Controller {
     return view.reconcile()
   }
 
-  /// Handles a request. The response's writes must be in the cache before the next change is
-  /// handled.
+  /// The response's writes must be in the cache before the next change is handled.
   public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   )

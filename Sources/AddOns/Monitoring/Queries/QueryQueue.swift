@@ -9,7 +9,6 @@ import Transport
 final class QueryQueue {
   private var waiting: [Query] = []
   private var runningCount = 0
-  /// The storage failures that have already been logged.
   private var loggedFailures: Set<String> = []
   private let durations: Histogram
   private let workers: WorkerPool
@@ -40,7 +39,7 @@ final class QueryQueue {
     self.logger = logger
   }
 
-  /// Queues a query. `completion` receives nil if the API has no such path.
+  /// `completion` receives nil if the API has no such path.
   func submit(
     _ path: String, _ parameters: PrometheusAPIServer.Parameters, for stream: HTTPStreamID,
     completion: @escaping (QueryAPI.Response?) -> Void

@@ -56,8 +56,8 @@ final class RulerHost {
     }
   }
 
-  /// Stops the host. Runs the event loop until the notifications in progress are recorded in the
-  /// state file, so that none is sent twice.
+  /// Runs the event loop until the notifications in progress are recorded in the state file, so
+  /// that none is sent twice.
   func stop() {
     for watch in watches { watch.cancel() }
     _ = loop.run(atMost: Self.stopTimeMax, until: { unfinishedCount == 0 })

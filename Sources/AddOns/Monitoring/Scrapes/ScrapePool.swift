@@ -42,7 +42,7 @@ final class ScrapePool {
   var scrapers: [Scraper] { running.values.map(\.scraper) }
   private var now: Int64 { Machine.wallTime().milliseconds }
 
-  /// Replaces the set of targets. If two have the same identity, the first is used.
+  /// If two targets have the same identity, the first is used.
   func setTargets(_ targets: [ScrapeTarget]) {
     let desired = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
     for (identity, old) in running where desired[identity] != old.scraper.target {

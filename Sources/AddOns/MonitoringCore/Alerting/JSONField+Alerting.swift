@@ -38,7 +38,6 @@ extension JSONField {
     }
   }
 
-  /// Returns an error for each member of the object that is not in `known`.
   func unsupportedMemberErrors(beside known: [String]) -> [JSONFieldError] {
     names.filter { !known.contains($0) }.map {
       self[$0].error("is not supported; supported fields: \(known.joined(separator: ", "))")

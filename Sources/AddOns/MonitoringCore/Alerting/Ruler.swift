@@ -13,9 +13,7 @@ public import PromQL
 public struct Ruler: Core {
   public enum Event: CoreEvent {
     case tick
-    /// All current PrometheusRules.
     case rules([JSONValue])
-    /// All current AlertmanagerConfigs.
     case configurations([JSONValue])
     case evaluated(GroupEvaluation.Outcome)
     case posted(to: ReceiverIntegration, ReceiverIntegration.DeliveryResult)

@@ -33,7 +33,6 @@ public struct ClusterObjects: Sendable {
 
   subscript(collection: Collection) -> [ClusterObject] { objects(at: collection.rawValue) ?? [] }
 
-  /// Returns the objects of a collection as views of their kind.
   func views<View: ObjectView>(of collection: Collection) -> [View] {
     views(at: collection.rawValue)
   }
@@ -61,7 +60,6 @@ struct ClusterObject {
 
   var key: String { "\(namespace)/\(name)" }
   var annotations: [String: String] { metadata.annotations.dictionary }
-  /// The spec of a custom resource.
   var spec: JSONValue { json["spec"] ?? .null }
 }
 

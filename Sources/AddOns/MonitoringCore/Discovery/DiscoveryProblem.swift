@@ -24,8 +24,6 @@ public struct DiscoveryProblem: Hashable, Sendable {
     }
   }
 
-  /// Returns the problem of a namespace that has reached its limit for the series about its
-  /// objects.
   public static func tooManySeries(in namespace: String) -> DiscoveryProblem {
     DiscoveryProblem(
       subject: InvolvedObject(namespace: namespace),
@@ -36,7 +34,6 @@ public struct DiscoveryProblem: Hashable, Sendable {
   /// A description of the object, such as `PodMonitor default/web`.
   public var object: String { "\(subject.kind) \(subject.namespace)/\(subject.name)" }
 
-  /// The path of the collection in which to create the Event.
   public var eventsPath: String { "/api/v1/namespaces/\(subject.namespace)/events" }
 
   /// Returns the Event that `kubectl describe` shows with the object.

@@ -88,8 +88,7 @@ struct ScrapeCandidateFinder {
 
   func objects(_ role: DiscoveryRole) -> [ClusterObject] { role == .pod ? pods : services }
 
-  /// Returns an object's candidates. Terminated pods are excluded, because their address may have
-  /// been reused.
+  /// Terminated pods are excluded, because their address may have been reused.
   func candidatesOf(_ object: ClusterObject, as role: DiscoveryRole) -> [ScrapeCandidate] {
     let all = role == .pod ? candidatesOf(pod: object) : candidatesOf(service: object)
     return all.filter { !$0.address.isEmpty && !$0.hasTerminated }

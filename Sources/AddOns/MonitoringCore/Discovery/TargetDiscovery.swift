@@ -15,7 +15,7 @@ public struct TargetDiscovery: Sendable {
 
   static let targetsMax = 10_000
 
-  /// Discovers the targets among the objects. `interval` is the default scrape interval.
+  /// `interval` is the default scrape interval.
   public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
   {
     let (nodes, candidates) = (objects[.nodes], ScrapeCandidateFinder(objects))

@@ -36,8 +36,7 @@ extension ByteBuffer {
     write("}")
   }
 
-  /// Writes a sample. Its value is written as a string, because JSON has neither NaN nor
-  /// infinities.
+  /// The value is written as a string, because JSON has neither NaN nor infinities.
   private mutating func write(_ sample: Sample) {
     let value = sample.value
     let isPlain = value == 0 || (1e-6..<1e21).contains(value.magnitude)

@@ -44,7 +44,6 @@ public enum QueryAPI {
     }
   }
 
-  /// Returns the media type of the responses at a path.
   public static func contentType(of path: String) -> String {
     path == "/federate" ? "text/plain; version=0.0.4; charset=utf-8" : "application/json"
   }

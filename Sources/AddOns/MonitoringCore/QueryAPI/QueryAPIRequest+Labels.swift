@@ -21,7 +21,7 @@ extension QueryAPIRequest {
     .array(try truncatedToLimit(texts.sorted()).map(JSONValue.string))
   }
 
-  /// Returns the selected series. Without `match[]`, all series in the time range are selected.
+  /// Without `match[]`, all series in the time range are selected.
   private func selectedSeries() throws -> [Labels] {
     let start = try timeParameter("start", default: QueryLimits.times.lowerBound)
     let end = try timeParameter("end", default: QueryLimits.times.upperBound)

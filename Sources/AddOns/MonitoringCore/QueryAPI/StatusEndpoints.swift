@@ -65,7 +65,6 @@ public struct StatusEndpoints: Sendable {
     return .object(page)
   }
 
-  /// Adds up the amounts of each name, and lists the largest sums.
   private static func largestTotals(_ amounts: [(String, Int)]) -> JSONValue {
     let sums = Dictionary(amounts, uniquingKeysWith: +)
     let largest = sums.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(rankingLength)

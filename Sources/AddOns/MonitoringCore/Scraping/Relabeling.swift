@@ -10,7 +10,7 @@ public struct Relabeling: Equatable, Sendable {
   public var replacement = "$1"
   private let regex: AnchoredRegex
 
-  /// The relabeling actions. The raw values are their names in Prometheus.
+  /// The raw values are the actions' names in Prometheus.
   public enum Action: String, CaseIterable, Sendable {
     case replace, keep, drop, lowercase, uppercase
     case keepEqual = "keepequal"
@@ -24,8 +24,7 @@ public struct Relabeling: Equatable, Sendable {
     }
   }
 
-  /// An error for labels that have grown too large. Each step can double them, so a few steps could
-  /// exhaust the memory.
+  /// Each step can double the labels, so a few steps could exhaust the memory.
   public struct LabelsTooLargeError: Error, CustomStringConvertible {
     /// The maximum total size of the labels. It must fit the annotations of a pod and of its
     /// Service, which become labels and may have 256 KiB each.
@@ -61,7 +60,7 @@ public struct Relabeling: Equatable, Sendable {
     static func == (left: Self, right: Self) -> Bool { left.text == right.text }
   }
 
-  /// Creates a relabeling step. `regex` must match the entire value.
+  /// `regex` must match the entire value.
   public init(_ action: Action, regex: String = "(.*)") throws(PatternError) {
     self.action = action
     self.regex = AnchoredRegex(text: regex, pattern: try CapturingPattern("^(?:\(regex))$"))

@@ -7,7 +7,6 @@ public struct ScrapeResponse: Sendable {
   let body: Bytes
   let isOpenMetrics: Bool
 
-  /// The `Accept` header of a scrape.
   public static let acceptedTypes: Bytes =
     "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
   private static let bytesMax = 16 << 20
@@ -33,12 +32,11 @@ public struct ScrapeResponse: Sendable {
 
 /// The reason why a scrape has failed.
 public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
-  /// The request failed, for the reason that its client gave.
   case requestFailed(reason: String)
   case status(StatusCode, location: String?)
   case syntax(ExpositionSyntaxError, line: Int)
   case tooManySamples(limit: Int)
-  /// The series limit was reached. The samples of the series that fit are still stored.
+  /// The samples of the series that fit are still stored.
   case tooManySeries(limit: Int)
 
   public var description: String {

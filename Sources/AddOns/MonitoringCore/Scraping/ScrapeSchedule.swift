@@ -18,14 +18,12 @@ public struct ScrapeSchedule: Sendable {
     phase = Int64(CRC32C.checksum(Bytes(name))) % interval / Self.granularity * Self.granularity
   }
 
-  /// The maximum delay at which a scrape counts as on time.
   private var tolerance: Int64 { interval / 20 }
 
-  /// Returns the time of the first scrape. It is within a second, so that a new target appears
-  /// promptly.
+  /// The first scrape is within a second, so that a new target appears promptly.
   public func firstScrapeTime(after now: Int64) -> Int64 { alignedTime(after: now, every: 1000) }
 
-  /// Returns the time of the scrape after the one at `last`. Missed scrapes are skipped.
+  /// Missed scrapes are skipped.
   public func nextScrapeTime(after last: Int64, now: Int64) -> Int64 {
     alignedTime(after: min(max(last, now - tolerance), now + tolerance), every: interval)
   }

@@ -94,7 +94,7 @@ public struct ScrapeTarget: Equatable, Sendable {
 /// The settings for scraping a target.
 public struct ScrapeSettings: Equatable, Sendable {
   public var interval: Duration
-  /// The scrape timeout. The interval applies instead if it is shorter.
+  /// The interval applies instead if it is shorter.
   public var timeout = Duration.seconds(10)
   /// Whether exposed labels override the target's labels. Otherwise they get the prefix
   /// `exported_`.
@@ -105,7 +105,6 @@ public struct ScrapeSettings: Equatable, Sendable {
   /// A scrape fails if more samples than this are left after relabeling.
   public var samplesMax = ScrapeSettings.linesMax
   public var metricRelabelings: [Relabeling] = []
-  /// The value of the `Authorization` header.
   public var authorization: String?
   public var tls = ScrapeTLS()
 
@@ -127,7 +126,6 @@ public struct ScrapeTLS: Hashable, Sendable {
   /// The name that the target's certificate must have, instead of the URL's host.
   public var serverName: String?
 
-  /// The CAs that may have signed the target's certificate.
   public enum TrustedCAs: Hashable, Sendable {
     case system
     case file(String)

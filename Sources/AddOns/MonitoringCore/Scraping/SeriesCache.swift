@@ -47,7 +47,7 @@ struct SeriesCache {
     return entries[entryIndex].series == nil ? nil : entryIndex
   }
 
-  /// Adds an entry. The text is a copy, because a slice would keep the entire response in memory.
+  /// The text is a copy, because a slice would keep the entire response in memory.
   private mutating func addEntry(_ text: [UInt8], of target: ScrapeTarget)
     throws(ExpositionSyntaxError) -> Int
   {
@@ -64,8 +64,7 @@ struct SeriesCache {
     entries[index].series?.namespace ?? SeriesCapacityQuota.cluster
   }
 
-  /// Appends a sample. As in Prometheus, a series whose samples have their own timestamps gets no
-  /// stale marker.
+  /// As in Prometheus, a series whose samples have their own timestamps gets no stale marker.
   mutating func append(
     _ sample: Sample, at index: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
   ) -> SeriesWriter.Outcome? {
@@ -91,8 +90,7 @@ struct SeriesCache {
 }
 
 extension SeriesHandle {
-  /// Appends a sample to this series. As a mutating method, it can be called on an optional handle
-  /// without copying the handle.
+  /// As a mutating method, this can be called on an optional handle without copying the handle.
   fileprivate mutating func append(_ sample: Sample, to writer: inout SeriesWriter)
     -> SeriesWriter.Outcome
   {

@@ -7,7 +7,6 @@ public struct TargetEndpoints {
   private let scrapers: [Scraper]
   private let parameters: [String: String]
 
-  /// The maximum number of entries in a metadata list.
   private static let entriesMax = 100_000
 
   public init(_ scrapers: [Scraper], parameters: [(String, String)]) {

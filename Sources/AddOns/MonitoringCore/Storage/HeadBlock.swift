@@ -4,7 +4,7 @@ import PromQL
 /// The head block, which holds the latest samples in memory. Each head starts empty, so inactive
 /// series use no memory once their head has been written to disk as a block.
 struct HeadBlock {
-  /// The sequence number of the head. Its log and its block have the same number.
+  /// The head's log and its block have the same number.
   let number: Int
   private(set) var index = SeriesLabelIndex()
   /// The time range of the samples, or nil until the first sample.
@@ -15,7 +15,6 @@ struct HeadBlock {
 
   private static let rowsPerPage = 128
 
-  /// The labels and samples of one series in the head.
   struct SeriesRow {
     let labels: Labels
     fileprivate var lastTime: Int64 = -1

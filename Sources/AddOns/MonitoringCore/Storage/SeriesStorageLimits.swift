@@ -4,7 +4,6 @@ public struct SeriesStorageLimits: Sendable {
   public var retention = Duration.seconds(14 * 86_400)
   /// The oldest blocks are removed while all files together have more bytes than this.
   public var bytesMax = 16 << 30
-  /// The maximum number of series in one head.
   public var seriesMax = 500_000
 
   /// The label bytes that a head allows per series. The total limit is this number times
@@ -12,7 +11,6 @@ public struct SeriesStorageLimits: Sendable {
   static let labelBytesPerSeries = 1024
   /// The interval between log writes. A crash loses at most the samples of one interval.
   static let logInterval = Duration.seconds(2)
-  /// The delay before a failed disk write is retried.
   static let retryDelay = Duration.seconds(10)
   /// The maximum number of heads that wait in memory while the disk fails. Beyond it, the oldest is
   /// dropped.

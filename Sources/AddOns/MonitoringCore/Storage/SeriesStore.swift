@@ -29,7 +29,6 @@ public struct SeriesStore: Core {
     /// The operations of the last `perform` effect have completed. The error is set if one of them
     /// failed.
     case performed(DiskError?)
-    /// An `encode` effect has completed.
     case encoded(SealedHead)
   }
 

@@ -9,8 +9,8 @@ public struct SeriesHandle: Sendable {
   fileprivate var head = -1
   fileprivate var row = 0
 
-  /// Creates a handle. The series counts against the limit of `namespace`, or against the cluster's
-  /// limit if `namespace` is empty. If `ignoresLimit` is set, even a full head accepts the series.
+  /// The series counts against the limit of `namespace`, or against the cluster's limit if
+  /// `namespace` is empty. If `ignoresLimit` is set, even a full head accepts the series.
   public init(_ labels: Labels, namespace: String = "", ignoresLimit: Bool = false) {
     (self.labels, self.namespace) = (labels, namespace)
     self.ignoresLimit = ignoresLimit
@@ -25,7 +25,6 @@ public struct SeriesWriter: Sendable {
   private var rows: [Labels: Int] = [:]
   private var shares: SeriesCapacityQuota
   private var hasRejectedSeries = false
-  /// The maximum number of series in a head.
   public let seriesMax: Int
   /// The number of samples stored since the process started.
   public private(set) var sampleCount = 0
@@ -45,10 +44,8 @@ public struct SeriesWriter: Sendable {
     shares = SeriesCapacityQuota(capacity: (overflow ? .max : capacity) / 4)
   }
 
-  /// The number of series in the active head.
   public var seriesCount: Int { head.count }
 
-  /// Whether the head has reached its limit, or has rejected a series.
   var isFull: Bool { hasRejectedSeries || head.count >= seriesMax }
 
   @discardableResult
@@ -82,7 +79,6 @@ public struct SeriesWriter: Sendable {
     return batch
   }
 
-  /// Starts the next head, and returns the previous one.
   mutating func rotateHead() -> HeadBlock {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
     (shares, hasRejectedSeries) = (shares.next, false)

@@ -5,7 +5,6 @@ public import Base
 /// A log is never appended to after a restart. Each becomes a block, so a torn tail needs no
 /// repair.
 public struct StorageRecovery {
-  /// The warnings about lost samples.
   public private(set) var notes: [LogMessage] = []
   private(set) var blocks: [SeriesBlock] = []
   private(set) var heads: [SealedHead] = []

@@ -22,7 +22,7 @@ struct EvaluationSteps: RandomAccessCollection {
 
   subscript(index: Int) -> Int64 { start + Int64(index) * interval }
 
-  /// Returns the index of a step. `time` must be the time of a step.
+  /// `time` must be the time of a step.
   func index(at time: Int64) -> Int { Int((time - start) / interval) }
 }
 

@@ -48,7 +48,6 @@ extension Evaluator {
     return max(0, count)
   }
 
-  /// Selects the highest or lowest samples at each step.
   private func topOrBottomSamples(
     of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
   )
@@ -95,7 +94,7 @@ extension [TimeSeries] {
 }
 
 extension Double {
-  /// Returns whether this value sorts before `other`. NaN sorts last in both directions.
+  /// NaN sorts last in both directions.
   fileprivate func isOrdered(before other: Double, _ isDescending: Bool) -> Bool {
     other.isNaN ? !isNaN : isDescending ? self > other : self < other
   }

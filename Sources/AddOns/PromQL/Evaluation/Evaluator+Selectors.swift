@@ -1,7 +1,7 @@
 /// Reads samples from the source. Only one series' stored samples are in memory at a time.
 extension Evaluator {
-  /// Evaluates an instant selector. At each step it takes the latest sample, unless that is older
-  /// than the lookback period or is a stale marker.
+  /// At each step, takes the latest sample, unless that is older than the lookback period or is a
+  /// stale marker.
   func evaluateInstantSelector(
     _ matchers: [LabelMatcher], _ timing: TimeModifiers, at steps: EvaluationSteps,
     value: (Sample) -> Double
@@ -57,8 +57,7 @@ extension Evaluator {
       steps: steps, length: milliseconds, anchor: anchor, offset: timing.offsetMilliseconds)
   }
 
-  /// Transforms each series. The result is sorted, so that the source's order affects neither sums
-  /// nor ties.
+  /// The result is sorted, so that the source's order affects neither sums nor ties.
   private func mapSeries(
     of origin: RangeVector.Origin, in times: ClosedRange<Int64>,
     _ transform: ([Sample]) throws -> [Sample]

@@ -42,7 +42,6 @@ final class Evaluator {
     return result
   }
 
-  /// Returns a scalar's value at each step.
   func scalars(of expression: QueryExpression, at steps: EvaluationSteps) throws -> [Double] {
     try series(of: expression, at: steps)[0].samples.map { $0.value }
   }

@@ -40,7 +40,6 @@ struct SamplesByStep {
     return values[starts[step - occupied.lowerBound]..<starts[step - occupied.lowerBound + 1]]
   }
 
-  /// Returns one sample for each non-empty column.
   func reduce(_ value: (ArraySlice<Double>, _ step: Int) -> Double) -> [Sample] {
     occupied.compactMap { step in
       let column = self[step]

@@ -8,7 +8,6 @@ struct SlidingWindow {
   let anchor: Int64?
   let offset: Int64
 
-  /// The time range that contains the windows of all steps.
   var times: ClosedRange<Int64> {
     bounds(at: steps[0]).lowerBound...bounds(at: steps[steps.count - 1]).upperBound
   }

@@ -2,8 +2,7 @@
 struct CumulativeHistogram {
   private var buckets: [(bound: Double, count: Double)] = []
 
-  /// Adds a bucket. Buckets must be added in order. Those with equal bounds, such as `1` and `1.0`,
-  /// are summed.
+  /// Buckets must be added in order. Those with equal bounds, such as `1` and `1.0`, are summed.
   mutating func add(bound: Double, count: Double) {
     if buckets.last?.bound == bound {
       buckets[buckets.count - 1].count += count
@@ -39,7 +38,7 @@ struct CumulativeHistogram {
 }
 
 extension Evaluator {
-  /// Evaluates `histogram_quantile`. Series whose label `le` is not a number are ignored.
+  /// Series whose label `le` is not a number are ignored.
   func histogramQuantile(
     _ fraction: QueryExpression, of vector: QueryExpression, at steps: EvaluationSteps
   ) throws

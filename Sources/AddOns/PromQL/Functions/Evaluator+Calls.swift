@@ -67,8 +67,8 @@ extension Evaluator {
     }
   }
 
-  /// Evaluates `timestamp`. Only a selector's samples have their own timestamps. Computed samples
-  /// have the time of their step.
+  /// Only a selector's samples have their own timestamps. Computed samples have the time of their
+  /// step.
   private func timestamps(of vector: QueryExpression, at steps: EvaluationSteps) throws
     -> [TimeSeries]
   {

@@ -69,7 +69,7 @@ extension Function {
     -goMax(-first, -second)
   }
 
-  /// Returns a date function. A value that is not a valid time gives NaN.
+  /// A value that is not a valid time gives NaN.
   private static func dateFunction(_ part: @escaping @Sendable (WallTime) -> Int) -> Function {
     let body = Implementation.ofValue { seconds, _ in
       guard let time = MillisecondConversion.fromSeconds(seconds.rounded(.towardZero)) else {

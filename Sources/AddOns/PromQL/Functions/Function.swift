@@ -1,13 +1,12 @@
 /// A function of PromQL: its types, and how it is evaluated.
 struct Function: Sendable {
   private(set) var name = ""
-  /// The parameter types. Any further arguments have the type of the last parameter.
+  /// Any further arguments have the type of the last parameter.
   let parameters: [QueryValueType]
   let argumentCounts: ClosedRange<Int>
   let result: QueryValueType
   let body: Implementation
 
-  /// A call's scalar arguments, at one step.
   struct ScalarArguments {
     let columns: [[Double]]
     let step: Int
@@ -28,7 +27,6 @@ struct Function: Sendable {
     case labelReplace, labelJoin, histogramQuantile
   }
 
-  /// How the work for one window grows with its number of samples.
   enum Complexity {
     case constant, linear, sorting
 

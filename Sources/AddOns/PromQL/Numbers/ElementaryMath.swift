@@ -11,8 +11,7 @@ enum ElementaryMath {
   static func sin(_ x: Double) -> Double { _sin(x) }
   static func cos(_ x: Double) -> Double { _cos(x) }
 
-  /// Raises `base` to a power. Integer powers are computed by repeated squaring, so that `1024 ^ 3`
-  /// is exact.
+  /// Integer powers are computed by repeated squaring, so that `1024 ^ 3` is exact.
   static func pow(_ base: Double, _ exponent: Double) -> Double {
     if exponent == 0 || base == 1 || (base == -1 && exponent.isInfinite) { return 1 }
     guard let integerPart = UInt64(exactly: exponent.magnitude.rounded(.down)) else {
@@ -71,7 +70,6 @@ enum ElementaryMath {
   static func acosh(_ x: Double) -> Double { asinh((x - 1).squareRoot() * (x + 1).squareRoot()) }
   static func atanh(_ x: Double) -> Double { (logOfOnePlus(x) - logOfOnePlus(-x)) / 2 }
 
-  /// Returns sqrt(1 - x²).
   private static func sqrtOneMinusSquare(_ x: Double) -> Double { ((1 - x) * (1 + x)).squareRoot() }
 
   /// Returns log(1 + x). The factor `x / (sum - 1)` compensates for the rounding error of 1 + x.

@@ -8,7 +8,7 @@ public struct LabelMatcher: Sendable {
   public let value: String
   private let pattern: Pattern?
 
-  /// The comparison operators. The raw values are their PromQL syntax.
+  /// The raw values are the operators' PromQL syntax.
   public enum Relation: String, Sendable {
     case equals = "="
     case differs = "!="
@@ -27,7 +27,7 @@ public struct LabelMatcher: Sendable {
   /// The number of instructions in the regular expression, which measures its cost.
   public var patternSize: Int { pattern?.size ?? 0 }
 
-  /// Returns whether the label value matches. A missing label has the empty value.
+  /// A missing label has the empty value.
   public func accepts(_ text: String) -> Bool {
     let isMatch = pattern?.matches(in: Bytes(text)) ?? (text == value)
     return isMatch == (relation == .equals || relation == .matches)

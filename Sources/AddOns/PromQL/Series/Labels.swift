@@ -28,7 +28,6 @@ public struct Labels: Hashable, Comparable, Sendable {
     }
   }
 
-  /// The total length of all names and values in bytes.
   public var byteCount: Int { pairs.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count } }
 
   /// Orders series as Prometheus lists them.

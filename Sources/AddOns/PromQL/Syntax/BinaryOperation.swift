@@ -33,7 +33,7 @@ struct BinaryOperation: Sendable {
 
     static let powerPrecedence = 6
 
-    /// The operator's precedence. An operator with a higher number binds more tightly.
+    /// An operator with a higher number binds more tightly.
     var precedence: Int {
       switch self {
       case .set(.or): 1

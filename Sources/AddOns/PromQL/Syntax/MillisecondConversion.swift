@@ -45,6 +45,5 @@ public enum MillisecondConversion {
 }
 
 extension Int64 {
-  /// The value, interpreted as milliseconds, converted to seconds.
   var inSeconds: Double { Double(self) / 1000 }
 }

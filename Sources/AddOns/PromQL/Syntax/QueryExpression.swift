@@ -22,13 +22,13 @@ indirect enum QueryExpression: Sendable {
     }
   }
 
-  /// The string value. The expression must have the type `string`.
+  /// The expression must have the type `string`.
   var string: String {
     guard case .text(let text) = self else { preconditionFailure("types were checked") }
     return text
   }
 
-  /// The range vector. The expression must have the type `matrix`.
+  /// The expression must have the type `matrix`.
   var range: RangeVector {
     guard case .window(let range) = self else { preconditionFailure("types were checked") }
     return range

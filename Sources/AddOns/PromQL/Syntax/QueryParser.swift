@@ -10,7 +10,6 @@ struct QueryParser {
   private var nesting = 0
   var patternSize = 0
 
-  /// An expression, with the source information that the checks need.
   struct Node {
     var expression: QueryExpression
     var offset: Int
@@ -114,14 +113,12 @@ struct QueryParser {
 
   // MARK: - Tokens
 
-  /// Returns the current token and reads the next.
   @discardableResult
   mutating func advance() -> QueryToken {
     defer { token = lexer.next() }
     return token
   }
 
-  /// Consumes a punctuation token or a keyword if it is next, and returns whether it was.
   mutating func consume(_ spelling: String) -> Bool {
     guard token.spelling == spelling else { return false }
     advance()

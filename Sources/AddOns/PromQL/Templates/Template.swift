@@ -52,7 +52,6 @@ public struct Template: Sendable {
     "/graph?g0.expr=\(TemplateFunction.queryEscaped(query))&g0.tab=1"
   }
 
-  /// Expands the template with a JSON object as its data.
   public func expand(_ object: JSONValue) throws -> String {
     let fields = TemplateValue.fields(of: object)
     var expansion = TemplateExpansion(fields: fields) { _ in

@@ -48,7 +48,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The truth value. Zero and empty values are false.
+  /// Zero and empty values are false.
   var isTrue: Bool {
     switch self {
     case .bool(let flag): flag
@@ -71,7 +71,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return description
   }
 
-  /// Converts to a number. A numeric string is accepted, because labels are strings.
+  /// A numeric string is accepted, because labels are strings.
   func asNumber() throws(TemplateError) -> Double {
     if case .number(let number) = self { return number }
     guard let number = Double(description) else {
@@ -80,7 +80,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return number
   }
 
-  /// Returns a field. A missing label is the empty string.
+  /// A missing label is the empty string.
   func field(_ name: String) throws(TemplateError) -> TemplateValue {
     if let result = try callMethod(name) { return result }
     if case .labels(let labels) = self { return .text(labels[name]) }
@@ -107,8 +107,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return list[index]
   }
 
-  /// Returns whether this value is less than `other`. Unlike in Go, an integer can be compared with
-  /// a float, so that `gt $value 5` works.
+  /// Unlike in Go, an integer can be compared with a float, so that `gt $value 5` works.
   func isLess(than other: TemplateValue) throws(TemplateError) -> Bool {
     isText ? try description < other.asText() : try asNumber() < other.asNumber()
   }

@@ -16,7 +16,6 @@ public struct ByteBuffer: Sendable {
     storage.reserveCapacity(capacity)
   }
 
-  /// The number of bytes written so far.
   @inlinable public var count: Int { storage.count }
   @inlinable public var isEmpty: Bool { storage.isEmpty }
 
@@ -103,7 +102,6 @@ public struct ByteBuffer: Sendable {
     patch(littleEndian: value.byteSwapped, at: offset)
   }
 
-  /// Removes all bytes after the first `count`.
   @inlinable
   public mutating func truncate(to count: Int) {
     precondition(count >= 0 && count <= storage.count, "truncation beyond the end")

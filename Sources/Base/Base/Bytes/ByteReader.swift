@@ -67,7 +67,6 @@ public struct ByteReader {
     return bytes[offset - count..<offset]
   }
 
-  /// Reads bytes that are prefixed with their length as a varint.
   public mutating func readPrefixed() throws(ByteReaderError) -> Bytes {
     let length = try readVarint()
     guard length <= UInt64(remaining) else {

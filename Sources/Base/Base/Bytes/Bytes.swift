@@ -37,7 +37,7 @@ public struct Bytes: Sendable {
     self.count = count
   }
 
-  /// Concatenates the pieces. A single piece is not copied.
+  /// A single piece is not copied.
   public init(joining pieces: [Bytes]) {
     if pieces.count == 1 {
       self = pieces[0]
@@ -119,7 +119,7 @@ public struct Bytes: Sendable {
     count >= prefix.count && firstDifference(from: prefix) == nil
   }
 
-  /// Returns whether `part` occurs in the bytes. It takes up to `count * part.count` steps.
+  /// Takes up to `count * part.count` steps.
   public func contains(_ part: Bytes) -> Bool {
     guard !part.isEmpty, part.count <= count else { return part.isEmpty }
     let (first, last, distance) = (part[0], part[part.count - 1], part.count - 1)

@@ -2,7 +2,6 @@
 ///
 /// It processes 16 bytes at a time with 16 tables, which is 50% faster than 8.
 public struct CRC32C: Sendable {
-  /// The checksum of the bytes processed so far.
   public var value: UInt32 { ~state }
   private var state: UInt32
 

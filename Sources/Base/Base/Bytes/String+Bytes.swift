@@ -3,7 +3,6 @@
 // "K". Kernels, shells and Kubernetes compare bytes.
 
 extension StringProtocol where SubSequence == Substring {
-  /// The text without leading and trailing white space.
   public var trimmed: Substring {
     var rest = self[...].unicodeScalars.drop(while: \.properties.isWhitespace)
     while rest.last?.properties.isWhitespace == true { rest.removeLast() }
@@ -21,13 +20,11 @@ extension StringProtocol where SubSequence == Substring {
     ).map(Substring.init)
   }
 
-  /// The parts before and after the first occurrence of an ASCII character, or nil if it is absent.
   @inline(never)
   public func split(atFirst separator: Unicode.Scalar) -> (before: Substring, after: Substring)? {
     self[...].utf8.firstIndex(of: UInt8(ascii: separator)).map(parts(around:))
   }
 
-  /// The parts before and after the last occurrence of an ASCII character, or nil if it is absent.
   @inline(never)
   public func split(atLast separator: Unicode.Scalar) -> (before: Substring, after: Substring)? {
     self[...].utf8.lastIndex(of: UInt8(ascii: separator)).map(parts(around:))
@@ -38,41 +35,34 @@ extension StringProtocol where SubSequence == Substring {
     return (Substring(bytes[..<index]), Substring(bytes[bytes.index(after: index)...]))
   }
 
-  /// Whether an ASCII character occurs in the string.
   @inline(never)
   public func contains(byte: Unicode.Scalar) -> Bool { self[...].utf8.contains(UInt8(ascii: byte)) }
 
-  /// Whether the bytes of `part` occur in the string.
   @inline(never)
   public func contains(bytes part: String) -> Bool {
     part.isEmpty || self[...].utf8.firstRange(of: part.utf8) != nil
   }
 
-  /// Whether the string starts with the bytes of `prefix`.
   @inline(never)
   public func hasPrefix(bytes prefix: String) -> Bool { self[...].utf8.starts(with: prefix.utf8) }
 
-  /// Whether the string ends with the bytes of `suffix`.
   @inline(never)
   public func hasSuffix(bytes suffix: String) -> Bool {
     self[...].utf8.reversed().starts(with: suffix.utf8.reversed())
   }
 
-  /// The rest after the bytes of `prefix`, or nil if the string does not start with them.
   @inline(never)
   public func removingPrefix(_ prefix: String) -> String? {
     guard hasPrefix(bytes: prefix) else { return nil }
     return String(Substring(self[...].utf8.dropFirst(prefix.utf8.count)))
   }
 
-  /// The rest before the bytes of `suffix`, or nil if the string does not end with them.
   @inline(never)
   public func removingSuffix(_ suffix: String) -> String? {
     guard hasSuffix(bytes: suffix) else { return nil }
     return String(Substring(self[...].utf8.dropLast(suffix.utf8.count)))
   }
 
-  /// Replaces each occurrence of the bytes of `target`.
   @inline(never)
   public func replacing(bytes target: String, with replacement: String) -> String {
     String(decoding: Array(utf8).replacing(target.utf8, with: replacement.utf8), as: UTF8.self)
@@ -93,7 +83,6 @@ extension String {
 }
 
 extension Sequence<String> {
-  /// Whether an element has the same bytes as `string`.
   public func contains(exactly string: String) -> Bool { contains { $0.hasSameBytes(of: string) } }
 }
 

@@ -39,7 +39,7 @@ public struct FlagSet: Sendable {
     self.environmentPrefixes = environmentPrefixes
   }
 
-  /// Adds a flag. `defaultText` is the default as a user would write it, or empty for none.
+  /// `defaultText` is the default as a user would write it, or empty for none.
   public mutating func declare(
     _ name: String, letter: Character? = nil, _ kind: Kind, default defaultText: String = "",
     help: String

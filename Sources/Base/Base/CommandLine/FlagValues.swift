@@ -1,6 +1,6 @@
 /// An error in the command-line flags.
 public enum FlagError: Error, Hashable, Sendable {
-  /// An unknown flag. `flag` is the text as the user typed it, including dashes.
+  /// `flag` is the text as the user typed it, including dashes.
   case unknown(flag: String, nearest: String?)
   case missingValue(flag: String, expected: String)
   case invalidValue(flag: String, value: String, source: FlagSource, expected: String)
@@ -31,7 +31,6 @@ extension FlagError: CustomStringConvertible {
 /// The parsed flags and operands of a command line. Reading a flag that was not declared, or as
 /// another kind, traps.
 public struct FlagValues: Sendable {
-  /// The arguments that are not flags, in order.
   public private(set) var operands: [String] = []
   private var kinds: [String: FlagSet.Kind] = [:]
   private var texts: [String: [String]] = [:]

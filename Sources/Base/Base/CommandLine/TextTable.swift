@@ -22,7 +22,6 @@ public struct TextTable: Sendable {
     }
   }
 
-  /// Returns the rows with a line break after each.
   public func text(_ rows: [[String]]) -> String { lines(rows).map { $0 + "\n" }.joined() }
 
   /// Returns `text(rows)`, and keeps the column widths for later rows, as `kubectl get -w` does.
@@ -56,7 +55,7 @@ public struct TextTable: Sendable {
     return widths
   }
 
-  /// Pads a cell. `leading` returns how many of the spaces go before it.
+  /// `leading` returns how many of the spaces go before the cell.
   private static func pad(_ cell: String, to width: Int, leading: (Int) -> Int = { _ in 0 })
     -> String
   {

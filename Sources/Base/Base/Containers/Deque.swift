@@ -14,7 +14,6 @@ public struct Deque<Element> {
   public var first: Element? { isEmpty ? nil : slots[head] }
   public var last: Element? { isEmpty ? nil : slots[slotIndex(count - 1)] }
 
-  /// The element at `position` from the front, 0..<count.
   public subscript(position: Int) -> Element {
     get {
       precondition(position >= 0 && position < count, "position out of range")

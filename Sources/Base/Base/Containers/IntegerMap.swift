@@ -15,7 +15,7 @@ extension UInt64: IntegerKey {
 /// A dictionary for short-lived, per-request keys, for which `Dictionary` spends most of its time
 /// hashing. The hash is seeded for each process, so peers cannot force collisions.
 public struct IntegerMap<Key: IntegerKey, Value> {
-  /// The keys. Their order depends only on the sequence of calls, not on the seed.
+  /// The order of the keys depends only on the sequence of calls, not on the seed.
   @inlinable public var keys: [Key] { storedKeys }
   @usableFromInline var storedKeys: [Key] = []
   @usableFromInline var values: [Value] = []
@@ -53,7 +53,6 @@ public struct IntegerMap<Key: IntegerKey, Value> {
     }
   }
 
-  /// Sets a key's value, and returns its previous value.
   @inlinable
   public mutating func updateValue(_ value: Value, forKey key: Key) -> Value? {
     let slot = slot(of: key)

@@ -4,7 +4,6 @@ public struct IPRange: Hashable, Comparable, Sendable, LosslessStringConvertible
   /// The prefix length: at most 32 for IPv4, and at most 128 for IPv6.
   public let prefixLength: UInt8
 
-  /// Creates the range that contains an address.
   public init(_ address: IPAddress, prefixLength: UInt8) {
     precondition(prefixLength <= address.family.addressBits, "a prefix is a part of an address")
     let free = address.family.addressBits - prefixLength

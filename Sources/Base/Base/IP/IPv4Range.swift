@@ -4,7 +4,6 @@ public struct IPv4Range: Hashable, Sendable, LosslessStringConvertible {
   /// The prefix length, in 0...32.
   public let prefixLength: UInt8
 
-  /// Creates the range that contains an address.
   public init(_ address: IPv4Address, prefixLength: UInt8) {
     precondition(prefixLength <= 32, "an IPv4 address has 32 bits")
     first = IPv4Address(bits: address.bits & ~(UInt32.max >> prefixLength))

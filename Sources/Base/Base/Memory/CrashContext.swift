@@ -42,7 +42,6 @@
     unsafe seconds.pointee = 0
   }
 
-  /// Marks the work as finished.
   public func clear() {
     unsafe buffer[0] = 0
     unsafe seconds.pointee = 0

@@ -20,7 +20,6 @@ public struct KeyTree: ~Copyable {
     root = KeyTreeNode(leaf: true, in: &slab)
   }
 
-  /// The number of counted entries.
   public var countedTotal: Int { root.counted }
   /// The bytes of memory that the tree has used, including freed blocks.
   public var bytesUsed: Int { slab.bytesUsed }
@@ -114,7 +113,6 @@ public struct KeyTree: ~Copyable {
     return change.previous
   }
 
-  /// Removes `key`, and returns its value, or nil if it was absent.
   public mutating func remove(_ key: Bytes) -> UInt64? {
     // Safety: the key's bytes are borrowed for the removal.
     let removed = unsafe key.withUnsafeBytes { unsafe remove($0, below: root) }
@@ -131,7 +129,6 @@ public struct KeyTree: ~Copyable {
     return removed
   }
 
-  /// Returns the number of counted entries whose key is less than `key`.
   public func countEntriesBefore(_ key: Bytes) -> Int {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in

@@ -12,7 +12,6 @@ struct KeyTreeHints {
   /// The table is direct-mapped, and empty while there are no hints.
   private var table: [Hint?] = []
 
-  /// The base-2 logarithm of the number of slots.
   private static let slotBits: UInt64 = 8
 
   mutating func record(_ key: UnsafeRawBufferPointer, in leaf: KeyTreeNode, at position: Int) {

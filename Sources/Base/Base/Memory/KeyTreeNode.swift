@@ -52,7 +52,6 @@
     get { unsafe raw.load(fromByteOffset: 16, as: Int.self) }
     nonmutating set { unsafe raw.storeBytes(of: newValue, toByteOffset: 16, as: Int.self) }
   }
-  /// The next leaf in key order.
   var next: KeyTreeNode? {
     get {
       unsafe raw.load(fromByteOffset: 24, as: UnsafeMutableRawPointer?.self)
@@ -180,7 +179,7 @@
     }
   }
 
-  /// Inserts an entry at `position`. The node must not be full.
+  /// The node must not be full.
   func insert(_ key: KeyBlob, _ value: UInt64, counting: Int, at position: Int) {
     let count = self.count
     precondition(count < KeyTreeNode.capacity && position <= count, "insertion into a full node")
@@ -205,7 +204,7 @@
     }
   }
 
-  /// Removes the entry at `position`. The caller is responsible for its key's memory.
+  /// The caller is responsible for the key's memory.
   func remove(at position: Int) {
     let moved = count - position - 1
     unsafe (heads + position).update(from: heads + position + 1, count: moved)

@@ -5,7 +5,6 @@
 @safe public final class SegmentMemory {
   @usableFromInline let base: UnsafeMutableRawPointer
   public let capacity: Int
-  /// The number of bytes written.
   @inlinable public var count: Int { written }
   // Safety: no access lasts beyond its statement. Exclusivity checks would take a tenth of a
   // member's startup time.
@@ -43,7 +42,6 @@
     if file == nil { unsafe base.deallocate() }
   }
 
-  /// Returns whether the block has exactly the same contents as the file.
   public func hasSameContents(_ file: any MappedFile) -> Bool {
     // Safety: both buffers have the given counts, and the pointers live only during the comparison.
     let bytes = unsafe file.bytes
@@ -81,7 +79,6 @@
     written += bytes.count
   }
 
-  /// Appends a range of another block's bytes.
   @inlinable
   public func append(_ range: Range<Int>, of other: SegmentMemory) {
     precondition(remaining >= range.count, "append beyond the block")
@@ -102,7 +99,6 @@
     append(UInt8(truncatingIfNeeded: rest))
   }
 
-  /// The byte at `offset`, 0..<count.
   @inlinable
   public subscript(offset: Int) -> UInt8 {
     precondition(offset >= 0 && offset < written, "read past the end")
@@ -110,7 +106,6 @@
     return unsafe base.load(fromByteOffset: offset, as: UInt8.self)
   }
 
-  /// The integer whose first byte is at `offset`.
   @inlinable
   public func load<Value: FixedWidthInteger & BitwiseCopyable>(
     at offset: Int, as type: Value.Type
@@ -147,7 +142,6 @@
     }
   }
 
-  /// Adds the bytes in `range` to a checksum.
   public func update(_ checksum: inout CRC32C, with range: Range<Int>) {
     precondition(range.lowerBound >= 0 && range.upperBound <= written, "read past the end")
     // Safety: checked above; the pointer lives only during the call.

@@ -46,7 +46,6 @@ extension NetlinkSocket {
     try? reply(to: NetworkRoute.lookupRequest(to: address), NetworkRoute.init)
   }
 
-  /// Returns the source address of the default route, or nil if there is no such route.
   public mutating func defaultSourceAddress() -> IPv4Address? {
     route(to: Self.externalProbeAddress)?.source?.ipv4
   }

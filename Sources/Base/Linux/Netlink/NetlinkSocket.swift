@@ -47,7 +47,6 @@ public struct NetlinkSocket: ~Copyable {
     guard isComplete else { throw .noBufferSpace }
   }
 
-  /// Sends a request that has a single reply, and returns the decoded reply.
   public mutating func reply<Value>(
     to request: NetlinkMessage, _ decode: (NetlinkMessage) throws -> Value
   ) throws(Errno) -> Value {
@@ -92,7 +91,6 @@ public struct NetlinkSocket: ~Copyable {
 
   // MARK: - Notifications
 
-  /// The descriptor, for an event loop to watch.
   public var rawValue: Int32 { descriptor.rawValue }
 
   /// Subscribes to a notification group. Afterwards, use the socket only for `receivePending`.

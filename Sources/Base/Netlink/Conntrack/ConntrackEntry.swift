@@ -75,7 +75,7 @@ public struct ConntrackEntry: Equatable, Sendable {
     key = [original, fields[type: AttributeType.zone]].compactMap { $0 }
   }
 
-  /// Returns a request for the flows of one protocol. Kernels before 5.8 return all flows.
+  /// Kernels before 5.8 return the flows of all protocols.
   public static func listRequest(of transport: IPProtocol, family: IPFamily) -> NetlinkMessage {
     let number = NetlinkAttribute(AttributeType.transportNumber, number: transport.rawValue)
     let flags = NetlinkAttribute(AttributeType.filterOriginalFlags, number: comparesTransport)

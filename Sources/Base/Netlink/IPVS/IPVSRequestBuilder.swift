@@ -36,15 +36,14 @@ public struct IPVSRequestBuilder: Equatable, Sendable {
     Self.makeRequest(type, Self.getService, .dump) { _ in }
   }
 
-  /// Returns a request for the destinations of a service. The list is empty if the service does not
-  /// exist.
+  /// The list is empty if the service does not exist.
   public func listDestinationsRequest(of key: IPVSService.Key) -> NetlinkMessage {
     Self.makeRequest(type, Self.getDestination, .dump) {
       $0.writeNested(IPVSService.attribute, key.write)
     }
   }
 
-  /// Encodes a batch. The kernel runs the commands in order, and continues after a failure.
+  /// The kernel runs the commands in order, and continues after a failure.
   public func encodeBatch(_ commands: ArraySlice<IPVSCommand>) -> NetlinkBatch {
     var batch = NetlinkBatch()
     for command in commands {

@@ -15,7 +15,7 @@ enum NFTMessageType: UInt16 {
 public enum NFTQuery {
   private static let generationField: UInt16 = 1
 
-  /// Returns a request for a table. It fails with `Errno.notFound` if the table does not exist.
+  /// The request fails with `Errno.notFound` if the table does not exist.
   public static func tableRequest(named name: String, family: IPFamily) -> NetlinkMessage {
     makeRequest(.getTable, table: name, family, flags: [])
   }

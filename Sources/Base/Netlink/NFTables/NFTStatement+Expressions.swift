@@ -111,7 +111,6 @@ extension [NFTField] {
 }
 
 extension Sequence<NFTField> {
-  /// Counts the registers that the fields fill.
   func registerCount(_ family: IPFamily) -> Int {
     reduce(0) { count, field in
       switch field {

@@ -64,8 +64,7 @@ public struct Neighbour: Hashable, Sendable {
 
   public var replacement: NetlinkMessage { makeRequest(MessageType.new, [.create, .replace]) }
 
-  /// The request that deletes the entry. It fails with `Errno.notFound` if the entry does not
-  /// exist.
+  /// The request fails with `Errno.notFound` if the entry does not exist.
   public var deletion: NetlinkMessage { makeRequest(MessageType.delete, []) }
 
   private func makeRequest(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {

@@ -138,8 +138,7 @@ public struct NetworkLink: Equatable, Sendable {
       [.init(LinkAddress.localField, address: address)])
   }
 
-  /// Returns a request that removes an address from a device. It fails with
-  /// `Errno.addressUnavailable` if the device does not have the address.
+  /// The request fails with `Errno.addressUnavailable` if the device does not have the address.
   public static func removeAddressRequest(_ entry: LinkAddress) -> NetlinkMessage {
     NetlinkMessage(
       type: MessageType.deleteAddress,

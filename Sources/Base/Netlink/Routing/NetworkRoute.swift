@@ -17,7 +17,6 @@ public struct NetworkRoute: Hashable, Sendable {
   public var origin = Self.staticOrigin
   /// The priority among routes to the same destination. The lowest value is used.
   public var metric: UInt32?
-  /// The MTU of the route, if it has its own.
   public private(set) var mtu: UInt32?
 
   public enum Kind: UInt8, Sendable {
@@ -116,15 +115,13 @@ public struct NetworkRoute: Hashable, Sendable {
     NetlinkMessage(type: MessageType.get, flags: .dump, header: paddedHeader([family.number]))
   }
 
-  /// The request that adds the route. It fails with `Errno.exists` if a route has the same
-  /// destination and metric.
+  /// The request fails with `Errno.exists` if a route has the same destination and metric.
   public var addition: NetlinkMessage { makeRequest(MessageType.new, [.create, .exclusive]) }
 
   /// The request that adds the route, and replaces any route with the same destination and metric.
   public var replacement: NetlinkMessage { makeRequest(MessageType.new, [.create, .replace]) }
 
-  /// The request that deletes the route. It fails with `Errno.noProcess` if the route does not
-  /// exist.
+  /// The request fails with `Errno.noProcess` if the route does not exist.
   public var deletion: NetlinkMessage { makeRequest(MessageType.delete, []) }
 
   private var scope: Scope {

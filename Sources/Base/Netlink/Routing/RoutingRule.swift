@@ -68,7 +68,7 @@ public struct RoutingRule: Hashable, Sendable {
 
   public var addition: NetlinkMessage { makeRequest(MessageType.new, [.create, .exclusive]) }
 
-  /// The request that deletes the rule. It fails with `Errno.notFound` if the rule does not exist.
+  /// The request fails with `Errno.notFound` if the rule does not exist.
   public var deletion: NetlinkMessage { makeRequest(MessageType.delete, []) }
 
   private var family: IPFamily {

@@ -50,7 +50,7 @@ extension AddOnHostFiles {
     image.digest = built.digest.description
   }
 
-  /// Removes the add-on's images. Returns false if a pod still uses one.
+  /// Returns false if a pod still uses one of the images.
   func removeImages() throws(ImageError) -> Bool {
     for image in try images.readCatalog().images where image.repository == repository {
       do {

@@ -14,7 +14,6 @@ struct AddOnObjectClient {
   /// The deadline for all waits.
   let deadline: Instant
 
-  /// An object that was not removed, and the reason.
   typealias RetainedObject = (address: ObjectAddress, reason: String)
 
   private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
@@ -24,7 +23,7 @@ struct AddOnObjectClient {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
-  /// Saves the record. With `isNew`, it fails if another host has created the record concurrently.
+  /// With `isNew`, fails if another host has created the record concurrently.
   func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
     guard isNew else { return try await apply(record.configMap, at: recordAddress) }
     try await api.create(record.configMap, in: recordAddress.collectionPath)

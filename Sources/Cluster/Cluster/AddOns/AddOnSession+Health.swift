@@ -19,7 +19,7 @@ extension AddOnSession {
     return try await processProblem(record)
   }
 
-  /// Waits until the add-on is healthy. Throws the current problem at the deadline.
+  /// Throws the current problem at the deadline.
   func awaitHealth(of record: AddOnRecord) async throws {
     for address in record.objects { try await awaitHealth(of: address) }
     var lastProblem: String?
@@ -72,7 +72,7 @@ extension AddOnSession {
     }
   }
 
-  /// Returns the problem of an object. For a workload, it includes the problem of one of its pods.
+  /// For a workload, the result includes the problem of one of its pods.
   private func healthProblem(of address: ObjectAddress) async throws -> String? {
     let object = try await objects.api.get(address.path)
     guard let healthProblem = address.unhealthyReason(of: object) else { return nil }

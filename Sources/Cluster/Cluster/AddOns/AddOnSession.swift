@@ -54,8 +54,8 @@ public struct AddOnSession {
     return lock
   }
 
-  /// Reads the record for an update. Throws if another host owns the add-on. Any host may take over
-  /// an add-on whose host has left the cluster.
+  /// Throws if another host owns the add-on. Any host may take over an add-on whose host has left
+  /// the cluster.
   func recordForUpdate() async throws -> AddOnRecord? {
     guard let record = try await objects.readRecord() else { return nil }
     guard !plan.otherServers(with: .controlPlane).contains(where: { $0.name == record.host }) else {

@@ -7,7 +7,6 @@ import KubeClientCore
 import StoreClient
 
 extension HostStore {
-  /// Returns the readable records of the add-ons.
   func addOnRecords() async throws -> [AddOnRecord] {
     let prefix = Bytes("/registry/configmaps/kube-system/keelson-addon-")
     return try await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {

@@ -43,7 +43,7 @@ struct StandbyMonitor {
     return Self.interval
   }
 
-  /// Starts the standby monitor. Each step can be repeated after an interruption.
+  /// Each step can be repeated after an interruption.
   private func startMonitor(_ host: AddOnHostFiles, _ record: AddOnRecord) async throws {
     guard try ClusterProcesses(directory: directory).process(host.processName) == nil else {
       return
@@ -61,8 +61,7 @@ struct StandbyMonitor {
     try lock.unlock()
   }
 
-  /// Stops the standby monitor. Its data is kept, because the data may belong to an earlier
-  /// installation on this host.
+  /// The monitor's data is kept, because it may belong to an earlier installation on this host.
   private func stopMonitor(_ host: AddOnHostFiles) throws {
     let lock = try acquireLock()
     logger.info("stopping the standby monitor")

@@ -7,7 +7,6 @@ import Linux
 
 /// The secret that encrypts a backup archive.
 struct BackupPassphrase: Sendable {
-  /// The contents of a passphrase file.
   let contents: Bytes
 
   private static let bytesMax = 4096
@@ -123,7 +122,6 @@ extension ClusterDirectory {
 }
 
 extension FlagValues {
-  /// Reads the file that `--passphrase-file` names. Returns nil if the flag is not given.
   func backupPassphrase() throws -> BackupPassphrase? {
     isGiven("passphrase-file") ? try BackupPassphrase(file: text("passphrase-file")) : nil
   }

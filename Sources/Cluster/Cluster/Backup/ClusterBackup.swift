@@ -14,7 +14,6 @@ struct ClusterBackup {
   let loop: EventLoop
   var passphrase: BackupPassphrase?
   var overwrites = false
-  /// Prints the progress, if set.
   var steps: StepPrinter?
   /// Whether the backup fails instead of using the `BackupDiskReserve`.
   var keepsReserve = false

@@ -36,7 +36,6 @@ struct CertificateSync {
     var steps: [(domain: TrustDomain, step: CARotationState.Step)] = []
     /// The number of certificates issued, including CAs.
     var issuedCount = 0
-    /// The earliest time at which more work is due.
     var nextDue = WallTime(milliseconds: .max)
   }
 
@@ -173,7 +172,6 @@ struct CertificateSync {
 }
 
 extension CARotationState.Step {
-  /// A description of the state after the step.
   var resultDescription: String {
     switch self {
     case .introduce: "a new CA was created; both the old and the new CA are trusted"

@@ -14,7 +14,6 @@ struct HostCertificateSync {
 
   typealias Outcome = CertificateSync.Outcome
 
-  /// The time that a requested rotation step waits for the hosts to apply the previous one.
   private static let pendingHostsTimeout = Duration.seconds(20)
 
   private var files: PKIDirectory { PKIDirectory(cluster: directory) }
@@ -71,7 +70,6 @@ struct HostCertificateSync {
     return due
   }
 
-  /// Returns when the next step of a CA rotation is due.
   func nextRotationTime(hosts: RotationPlan.ReportingHosts) throws -> WallTime {
     var rotation = RotationPlan(now: Machine.wallTime(), validity: plan.certificateValidity)
     rotation.hosts = hosts

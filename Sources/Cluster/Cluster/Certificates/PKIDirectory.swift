@@ -10,7 +10,6 @@ import Linux
 struct PKIDirectory {
   let cluster: ClusterDirectory
 
-  /// The name of the key that signs service account tokens.
   static let serviceAccounts = "service-accounts"
 
   private static let deletionAdvice = "delete the file so that it is regenerated"

@@ -19,7 +19,6 @@ struct SharedCAs: Hashable, Sendable {
 
   private static let context = Bytes("authorities")
 
-  /// Reads the CAs from the files in a cluster directory.
   init(of plan: ClusterPlan, in directory: ClusterDirectory, key: SymmetricKey, generation: Int64)
     throws
   {
@@ -88,7 +87,6 @@ struct SharedCAs: Hashable, Sendable {
     }
   }
 
-  /// Returns the current signing CA of each trust domain.
   func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
     let keys = try privateKeys(decryptedWith: key)
     return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in

@@ -28,7 +28,6 @@ public enum TrustDomain: String, CaseIterable, Sendable {
 extension ClusterPlan {
   var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasSingleCA } }
 
-  /// Returns the trust domain whose CA is used for the given one.
   func effectiveDomain(for kind: TrustDomain) -> TrustDomain { hasSingleCA ? .common : kind }
 
   public func caBundlePath(_ kind: TrustDomain, in directory: ClusterDirectory) -> String {

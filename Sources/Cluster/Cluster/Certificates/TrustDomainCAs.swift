@@ -48,7 +48,6 @@ struct TrustDomainCAs {
     predecessors = trusted
   }
 
-  /// Creates the first CA of a trust domain.
   init(
     creating domain: TrustDomain, in files: PKIDirectory, settings: CertificateValidity,
     now: WallTime

@@ -28,7 +28,7 @@ struct DoctorReport {
     return "Failures: \(failureCount). Warnings: \(warningCount)."
   }
 
-  /// Runs a check. An error counts as a failure, and the remaining checks still run.
+  /// An error counts as a failure, and the remaining checks still run.
   mutating func runCheck(_ name: String, _ body: () async throws -> [CheckResult]) async {
     do {
       addResults(name, try await body())

@@ -30,7 +30,6 @@ final class FirewallMonitor {
     let rules: [FirewallRule]
   }
 
-  /// The interval at which `poll` must be called.
   static let pollInterval = Duration.seconds(1)
   private static let fullCheckInterval = Duration.seconds(10)
   /// The names of the files in `run` and `pki` whose changes require a `checkAllTables`.

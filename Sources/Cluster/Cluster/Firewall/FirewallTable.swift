@@ -68,7 +68,6 @@ enum FirewallTable: Hashable {
     return try Self.runFirstInstalled(names, of: "iptables", arguments, input: input)
   }
 
-  /// Runs the first of the programs that is installed, and returns its output.
   static func runFirstInstalled(
     _ names: [String], of package: String, _ arguments: [String], input: String = ""
   )

@@ -22,7 +22,6 @@ struct JoinTokenExpiryFile {
     return Machine.wallTime().milliseconds < milliseconds
   }
 
-  /// Updates the file from the tokens in the store.
   func update(from store: HostStore) async throws {
     let latest = try await store.joinGrants().values.map(\.expiry.milliseconds).max() ?? 0
     try directory.withFilesLocked { try Files.update(path, to: Bytes("\(latest)")) }

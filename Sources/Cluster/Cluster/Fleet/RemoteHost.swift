@@ -24,7 +24,6 @@ struct RemoteHost {
     "--name \(name) --address \(entry.host.address) --roles \(entry.host.roles)"
   }
 
-  /// Returns the command line of ssh with those options that have a value.
   static func sshCommandLine(options: [(flag: String, value: String?)]) throws -> [String] {
     guard
       let ssh = Process.findExecutable("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin")
@@ -55,7 +54,7 @@ struct RemoteHost {
       "keelson join \(address) - \(identityFlags)", input: Bytes("\(try JoinToken(in: text))\n"))
   }
 
-  /// Runs a shell command and returns its output. An error includes the last lines of stderr.
+  /// An error includes the last lines of stderr.
   @discardableResult
   func runShellCommand(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900))
     throws
@@ -81,8 +80,7 @@ struct RemoteHost {
     return run.output.text
   }
 
-  /// Observes the state of the host. Each output line starts with a marker, so that a login banner
-  /// is ignored.
+  /// Each output line starts with a marker, so that a login banner is ignored.
   func inspect(files: [String]) throws -> FleetPlan.HostState {
     func digest(of path: String, as marker: String) -> String {
       "if [ -f \(path) ]; then echo keelson-\(marker) $(sha256sum < \(path)); fi"

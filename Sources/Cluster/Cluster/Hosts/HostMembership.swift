@@ -7,7 +7,6 @@ import Linux
 /// This host's identity, addresses and known servers in a multi-host cluster.
 struct HostMembership: Hashable, Sendable {
   var host: Host
-  /// The subnet of the host's address.
   let hostNetwork: IPv4Range
   /// Nil unless the host is a node of a dual-stack cluster.
   var ipv6: IPv6Interface?
@@ -21,7 +20,6 @@ struct HostMembership: Hashable, Sendable {
   /// The store and control plane hosts that this host knows of.
   var servers = HostList()
 
-  /// A host's IPv6 address and its subnet.
   struct IPv6Interface: Hashable, Sendable {
     let address: IPAddress
     let network: IPRange
@@ -29,7 +27,6 @@ struct HostMembership: Hashable, Sendable {
     var json: JSONValue { ["address": .string("\(address)"), "network": .string("\(network)")] }
   }
 
-  /// The process name of the host agent.
   static let hostAgentName = "keeper"
   /// All hosts use the same ports, which match the etcd and Kubernetes defaults where those exist.
   static let apiPort: UInt16 = 6443
@@ -82,8 +79,8 @@ struct HostMembership: Hashable, Sendable {
     apiNames = (api?["names"]?.array ?? []).compactMap(\.string)
   }
 
-  /// Reads the server list. The host agent writes it to a separate file, so that it never races
-  /// with `up` on the plan. Without that file, the plan's older list applies.
+  /// The host agent writes the server list to a separate file, so that it never races with `up` on
+  /// the plan. Without that file, the plan's older list applies.
   mutating func readServers(in directory: ClusterDirectory) throws {
     guard Files.exists(directory.serversFile) else { return }
     let stored = try Files.read(directory.serversFile)

@@ -19,7 +19,6 @@ struct HostStore {
     self.client = client
   }
 
-  /// Closes the client after `body`, even if that throws.
   func closingAfter<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
       let value = try await body()

@@ -23,8 +23,7 @@ struct PodRoutes {
     (self.plan, hostNetwork) = (plan, membership.hostNetwork)
   }
 
-  /// Updates the routes. Nodes in other subnets need no route, because the traffic of their pods is
-  /// masqueraded.
+  /// Nodes in other subnets need no route, because the traffic of their pods is masqueraded.
   func synchronize(in directory: ClusterDirectory) throws {
     var gateways: [IPRange: IPAddress] = [:]
     for host in try plan.otherHosts(in: directory)

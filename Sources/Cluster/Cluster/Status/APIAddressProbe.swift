@@ -11,7 +11,6 @@ struct APIAddressProbe {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Returns the HTTP status, or nil if there is no response.
   func status(of path: String, at address: IPv4Address, timeout: Duration) async -> StatusCode? {
     var tls = TLSSettings.client(
       trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])

@@ -9,7 +9,6 @@ import NetworkModel
 import NodeAgent
 
 extension ClusterPlan {
-  /// The name of this host in health reports and backup records.
   var hostName: String { membership?.host.name ?? BackupRecord.singleHost }
 }
 

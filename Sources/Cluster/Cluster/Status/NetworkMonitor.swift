@@ -19,7 +19,6 @@ final class NetworkMonitor {
   private var isOutdated = true
   private var lastError: String?
 
-  /// The test state of one network namespace.
   private final class NetworkNamespaceState {
     var round: NetworkTestRound
     var checks: NetworkChecks
@@ -38,8 +37,7 @@ final class NetworkMonitor {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
-  /// Starts the monitor. A host that joins soon after `init` needs this host's test pods
-  /// immediately.
+  /// A host that joins soon after `init` needs this host's test pods immediately.
   func start() {
     guard Machine.userID == 0 else { return }
     if (try? ClusterPlan.read(directory))?.membership != nil {

@@ -71,7 +71,6 @@ struct NetworkTestRound: Sendable {
       + "settings set --overlay vxlan' on a control plane host\notherwise, " + firewalls
   }
 
-  /// Runs `body` in the node's network namespace.
   func withNodeNamespace<Value>(_ body: () throws -> Value) throws -> Value {
     guard let namespace else { return try body() }
     return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()

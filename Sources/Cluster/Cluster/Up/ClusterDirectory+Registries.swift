@@ -3,7 +3,6 @@ import ImageStore
 import ImageStoreCore
 
 extension ClusterDirectory {
-  /// The reason why `registries.yaml` is invalid; nil if it is valid or absent.
   var registriesProblem: String? {
     do {
       _ = try RegistrySettings.read(registriesFile, cluster: nil)

@@ -5,7 +5,6 @@ import NodeAgentCore
 
 /// The flags of `up` that configure the cluster. Nil keeps the current or default value.
 struct ClusterOptions {
-  /// Whether only the store's members are started.
   private(set) var isStoreOnly = false
   private(set) var members: Int?
   private(set) var nodes: Int?
@@ -173,7 +172,6 @@ struct ClusterOptions {
     return values.integer("quota-backend-bytes")
   }
 
-  /// Returns options that change nothing.
   static func empty() throws -> ClusterOptions {
     var flags = FlagSet(command: "")
     declare(in: &flags)

@@ -113,7 +113,6 @@ public struct ClusterPlan: Hashable, Sendable {
 
   var isStoreOnly: Bool { inactive != nil }
 
-  /// The command that starts the planned processes.
   var startCommand: String { isStoreOnly ? "keelson store up" : "keelson up" }
 
   /// Whether only `keelson store up` has ever run in the directory.

@@ -47,7 +47,6 @@ struct ClusterPlanner {
     return plan
   }
 
-  /// Writes the plan of `keelson store up` to `cluster.json` and returns it.
   private func recordStorePlan(_ base: ClusterPlan, replacing earlier: ClusterPlan?) throws
     -> ClusterPlan
   {

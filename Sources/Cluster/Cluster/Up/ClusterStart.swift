@@ -34,10 +34,9 @@ struct ClusterStart {
   /// The control plane host of `keelson up --server`.
   var server: IPv4Address?
 
-  /// The free disk space that a new cluster requires.
   static let freeBytesMin: UInt64 = 512 << 20
 
-  /// Starts the host and returns the running plan.
+  /// Returns the running plan.
   func run() async throws -> ClusterPlan {
     try preflight()
     return try await run(holding: try acquireLock())

@@ -38,10 +38,8 @@ final class ClusterSupervisor {
 
   private static let repairInterval = Duration.seconds(10)
 
-  /// One process of the table.
   private struct SupervisedProcess {
     var row: ProcessTable.Row
-    /// Nil while the process is not running.
     var pid: Int32?
     /// Reports the exit of an adopted process, which may not be a child.
     var watcher: ProcessWatcher?

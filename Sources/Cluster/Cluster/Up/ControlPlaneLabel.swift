@@ -59,7 +59,6 @@ struct ControlPlaneLabel {
     return .zero
   }
 
-  /// Removes the label from the Node, if it exists.
   func remove(fromNode name: String, _ access: DirectObjectClient) async throws {
     let key = ObjectKey(.node, name: name)
     while true {

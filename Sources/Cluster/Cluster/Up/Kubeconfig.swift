@@ -64,7 +64,6 @@ struct Kubeconfig {
   enum Failure: Error, Hashable {
     /// The file is not a single valid YAML document.
     case unreadable(String)
-    /// The document is not a kubeconfig.
     case notConfig(String)
 
     var message: String {
@@ -79,7 +78,7 @@ struct Kubeconfig {
     self.value = value
   }
 
-  /// Parses a user's file. An empty file is an empty kubeconfig.
+  /// An empty file is an empty kubeconfig.
   init(decoding bytes: Bytes) throws(Failure) {
     let documents: [YAMLDocument]
     do throws(YAMLError) {

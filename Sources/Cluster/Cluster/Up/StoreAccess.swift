@@ -13,7 +13,6 @@ struct StoreAccess {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Returns a client for `endpoints`, or for all members by default.
   func client(_ endpoints: [String]? = nil, timeout: Duration = .seconds(5)) throws -> StoreClient {
     let access = plan.storeAccess(in: directory)
     return try StoreClient(

@@ -7,7 +7,6 @@ public struct CertificateValidity: Hashable, Sendable {
 
   public init() {}
 
-  /// The reason why these validity periods are invalid, or nil if they are valid.
   public var validationError: String? {
     if leafValidity < .seconds(10) { return "certificate validity must be at least 10s" }
     if caValidity > Self.day * 36_500 { return "CA validity must be at most 100 years" }

@@ -6,7 +6,6 @@ public struct ClusterTraffic: Sendable {
   public var networks: [Network] = []
   /// The interfaces that only pods and nodes of the cluster can send on.
   public var interfaces: [String] = []
-  /// The addresses of the cluster's other hosts.
   public var hosts: [IPRange] = []
   /// The host's TCP ports that pods connect to.
   public var podPorts: [UInt16] = []
@@ -17,7 +16,6 @@ public struct ClusterTraffic: Sendable {
   /// The node ports and external addresses that IPVS serves.
   public var frontends: [Frontend] = []
 
-  /// The address ranges of one IP family.
   public struct Network: Sendable {
     public let pods: IPRange
     public let services: IPRange
@@ -37,7 +35,6 @@ public struct ClusterTraffic: Sendable {
     }
   }
 
-  /// Clients that may connect to some of the host's ports.
   public struct AllowedPeers: Sendable {
     let name: String
     let ranges: [IPRange]
@@ -65,7 +62,6 @@ public struct ClusterTraffic: Sendable {
     }
   }
 
-  /// An address, protocol and port at which clients reach a Service.
   public struct Frontend: Sendable {
     let endpoint: IPEndpoint
     let transport: IPProtocol
@@ -121,8 +117,8 @@ public struct ClusterTraffic: Sendable {
     return rules
   }
 
-  /// Returns the input rules. Pods may reach only Services and `podPorts`, so the host's other
-  /// closed ports stay closed to them.
+  /// Pods may reach only Services and `podPorts`, so the host's other closed ports stay closed to
+  /// them.
   private func inputRules(_ network: Network) -> [FirewallRule] {
     let base = FirewallRule(chain: .input, family: network.pods.family)
     var senders = interfaces.map { name in

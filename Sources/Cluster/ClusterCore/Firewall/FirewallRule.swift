@@ -32,7 +32,6 @@ public struct FirewallRule: Hashable, Sendable {
   var source: IPRange?
   var destination: IPRange?
   var ports: Ports?
-  /// Whether the rule matches only IP-in-IP packets (IP protocol 4).
   var isIPIP = false
   var connection: ConntrackMatch?
   /// A description of the accepted traffic for users. It is nil for replies.
@@ -46,7 +45,6 @@ public struct FirewallRule: Hashable, Sendable {
     var list: String { numbers.map(String.init).joined(separator: ",") }
   }
 
-  /// A condition on the connection tracking entry.
   enum ConntrackMatch: Hashable, Sendable {
     case established
     /// The destination was translated, from an address in the range if one is given.

@@ -24,10 +24,9 @@ public struct FirewalldListing: Sendable {
     }
   }
 
-  /// The name of firewalld's base chain for a hook.
   public static func baseChain(_ hook: String) -> String { "filter_" + hook }
 
-  /// Plans the change. firewalld accepts outgoing packets, so the output chain is not used.
+  /// firewalld accepts outgoing packets, so the output chain is not used.
   public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
     var update = FirewallUpdate(firewall: "firewalld")
     update.rules = desired.filter {

@@ -11,7 +11,6 @@ public struct IPTablesListing: Sendable {
   private struct Rule: Sendable {
     let text: String
     let target: String?
-    /// Whether the rule matches every packet.
     let isUnconditional: Bool
 
     var unconditionalTarget: String? { isUnconditional ? target : nil }
@@ -66,7 +65,7 @@ public struct IPTablesListing: Sendable {
     rule.unconditionalTarget.map(droppingTargets.contains) ?? false
   }
 
-  /// Plans the change. Built-in chains that accept packets by default get no rules.
+  /// Built-in chains that accept packets by default get no rules.
   public func planUpdate(to desired: [FirewallRule]) -> FirewallUpdate {
     let isUFW = chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil
     var update = FirewallUpdate(firewall: isUFW ? "ufw" : "iptables")

@@ -1,7 +1,6 @@
 public import Base
 
 extension CertificateLifetime {
-  /// The health of a certificate, for `keelson status` and the dashboard.
   public enum State: String, Sendable {
     case valid, expiring, expired, notYetValid
 

@@ -1,7 +1,6 @@
 import Base
 
 extension ClusterHealth {
-  /// The findings that prevent traffic from reaching pods.
   private static let trafficFindingIDs: Set<HealthFinding.ID> = [
     .podNetworkDown, .servicesDown, .clusterDNSDown,
   ]

@@ -71,7 +71,6 @@ public struct ClusterHealth: Sendable {
   /// The findings, excluding those that are caused by another finding.
   public var findings: [HealthFinding] { allFindings.filter { $0.cause == nil } }
 
-  /// Whether an administrator must act.
   public var needsAction: Bool { findings.contains { $0.severity != .info } }
 
   var local: ObservedHost? { snapshot.hosts.first }

@@ -10,9 +10,7 @@ public struct HealthSnapshot: Sendable {
   public var backups: [BackupRecord]?
   /// Nil if the cluster has no API virtual IP, or if it was not checked.
   public var apiAddress: APIAddress?
-  /// Whether the cluster has other hosts that were not queried.
   public var omitsOtherHosts = false
-  /// The command that starts the cluster's processes on a host.
   public var startCommand = "keelson up"
   /// The sidecars that were started beside `keelson store up`, and have exited or hang.
   public var failedSidecars: [Sidecar] = []
@@ -21,7 +19,6 @@ public struct HealthSnapshot: Sendable {
   /// Whether CNI plugins provide the pod network, which the hosts therefore cannot test.
   public var usesCNIPlugins = false
 
-  /// An add-on whose pods do not work.
   public struct FailedAddOn: Sendable {
     let name: String
     let reason: String
@@ -86,7 +83,6 @@ public struct ObservedHost: Sendable {
   /// Whether the kubelet API's port is unreachable too. Control plane hosts always need that port.
   public var isKubeletPortUnreachable = false
 
-  /// The result of the health request to the host agent.
   public enum Response: Sendable {
     case report(HostHealth)
     /// The host agent is from a release that does not report its health.
@@ -95,7 +91,6 @@ public struct ObservedHost: Sendable {
     case refused
     /// The connection was accepted, but no valid response arrived.
     case failed(String)
-    /// No connection could be made.
     case unreachable(String)
   }
 

@@ -27,8 +27,8 @@ extension HostHealth: JSONRecord {
 }
 
 extension HostHealth.Component: JSONRecord {
-  /// Decodes a component. An unknown kind from a newer release is treated as an add-on, and an
-  /// unknown state as not ready.
+  /// An unknown kind from a newer release is treated as an add-on, and an unknown state as not
+  /// ready.
   public static let jsonDefaults = Self(name: "", kind: .addOn, state: .notReady)
   public static let jsonMembers: Members = [
     .required("name", \.name), .optional("kind", \.kind), .optional("state", \.state),
@@ -74,7 +74,7 @@ extension NodeHealth: JSONRecord {
 }
 
 extension HostHealth.ComponentProblem: JSONRepresentable {
-  /// Decodes a problem. An unknown kind from a newer release is treated as `other`.
+  /// An unknown kind from a newer release is treated as `other`.
   public static func decode(_ json: JSONValue) -> Self? {
     func stringField(_ name: String) -> String { json[name]?.string ?? "" }
     let kind = OperationalProblem.Kind(rawValue: stringField("kind")) ?? .other

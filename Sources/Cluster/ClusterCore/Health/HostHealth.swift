@@ -6,11 +6,9 @@ public struct HostHealth: Hashable, Sendable {
   public var version: String
   /// The host's clock at the end of the observation.
   public var time: WallTime
-  /// The cluster directory.
   public var directory: String
   /// The time since the cluster supervisor started, or nil if it is not running.
   public var uptimeSeconds: Int64?
-  /// The PID of the cluster supervisor, if it is hung.
   public var hungSupervisorPID: Int64?
   /// Whether an interface has the address that the host joined with.
   public var hasAddress = true
@@ -25,7 +23,6 @@ public struct HostHealth: Hashable, Sendable {
   public var replacedBy: IPv4Address?
   /// The number of keys that the API server cannot decode.
   public var unreadableKeys: Int64 = 0
-  /// Whether an API server cannot record the cluster history.
   public var isHistoryFailing = false
   /// Whether the host has the test pods that other hosts connect to.
   public var hasTestPods = false
@@ -46,7 +43,6 @@ public struct HostHealth: Hashable, Sendable {
 
   public static let supervisorName = "supervise"
 
-  /// A problem that a process has reported.
   public struct ComponentProblem: Hashable, Sendable {
     public let component: String
     public let problem: OperationalProblem
@@ -56,12 +52,10 @@ public struct HostHealth: Hashable, Sendable {
     }
   }
 
-  /// The state of the host's record in the store.
   public enum Registration: String, JSONRepresentable {
     case registered, missing, removed
   }
 
-  /// A supervised process.
   public struct Component: Hashable, Sendable {
     public internal(set) var name: String
     public internal(set) var kind: Kind
@@ -92,7 +86,6 @@ public struct HostHealth: Hashable, Sendable {
     public internal(set) var path: String
     public internal(set) var totalBytes: Int64
     public internal(set) var availableBytes: Int64
-    /// Whether no space is available because all inodes are in use.
     public var lacksInodes = false
     /// The reason why the file system rejects all writes.
     public var failure: String?
@@ -109,7 +102,6 @@ public struct HostHealth: Hashable, Sendable {
     public var isAlmostFull: Bool { availableBytes < min(totalBytes / 10, 1 << 30) }
   }
 
-  /// A certificate that the host needs.
   public struct Certificate: Hashable, Sendable {
     public let name: String
     public let isCA: Bool
@@ -152,7 +144,6 @@ public struct MemberHealth: Hashable, Sendable {
     self.url = url
   }
 
-  /// Whether a write to the member's disk is overdue.
   public var isDiskStalled: Bool { errors.contains(EtcdStatus.diskStalled.text) }
 
   /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
@@ -170,7 +161,6 @@ public struct MemberHealth: Hashable, Sendable {
 public struct NodeHealth: Hashable, Sendable {
   public internal(set) var name: String
   public var hasHeartbeat: Bool
-  /// The agent's reason why the node is not ready.
   public var notReady: String?
   /// Whether the node's pods were stopped for a shutdown.
   public var isShuttingDown = false

@@ -5,7 +5,6 @@ public struct StoreHealth: Sendable {
   public let members: [MemberHealth]
   /// Nil if the other members were not queried, and the local ones do not prove a quorum.
   public let hasQuorum: Bool?
-  /// Whether `members` lists every member.
   let isComplete: Bool
   private let startCommand: String
 
@@ -32,7 +31,7 @@ public struct StoreHealth: Sendable {
 
   var voterCount: Int { members.count(where: \.isVoter) }
   var healthyVoterCount: Int { members.count { $0.isVoter && $0.servesReads } }
-  /// The leader. A partitioned leader briefly still claims leadership, so it must also serve reads.
+  /// A partitioned leader briefly still claims leadership, so the leader must also serve reads.
   var leader: MemberHealth? { members.first { $0.isLeader && $0.servesReads } }
   var largest: MemberHealth? {
     members.filter { $0.failure == nil }.max {
@@ -55,7 +54,7 @@ public struct StoreHealth: Sendable {
     "\(UnitFormatter.formatBytes(member.sizeBytes)) of \(UnitFormatter.formatBytes(member.quotaBytes)) (\(quotaUsedPercent(member))%)"
   }
 
-  /// The findings about active alarms. These need no quorum.
+  /// These findings need no quorum.
   public var alarms: [HealthFinding] {
     var seen: Set<[String]> = []
     return members.flatMap(\.alarms).compactMap { name, id in
@@ -79,7 +78,6 @@ public struct StoreHealth: Sendable {
     }
   }
 
-  /// Returns a finding if the store is close to its quota.
   var quota: [HealthFinding] {
     guard let largest, Self.quotaUsedPercent(largest) >= Self.warningPercent else { return [] }
     return [
@@ -102,8 +100,8 @@ public struct StoreHealth: Sendable {
     )
   }
 
-  /// Returns the advice for a full store. It uses forced deletion, because graceful deletion and
-  /// finalizers first update the object, which the NOSPACE alarm prevents.
+  /// The advice uses forced deletion, because graceful deletion and finalizers first update the
+  /// object, which the NOSPACE alarm prevents.
   private func noSpaceAdvice(_ member: MemberHealth) -> String {
     let quota = min(member.quotaBytes, .max / 2) * 2
     return """

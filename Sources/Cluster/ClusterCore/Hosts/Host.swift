@@ -4,7 +4,6 @@ public import Base
 public struct Host: Hashable, JSONRecord {
   /// The host's name, which is also the name of its Node.
   public private(set) var name: String
-  /// The address at which other hosts reach it.
   public var address: IPv4Address
   public var roles: HostRoles
   /// A unique ID for each join, so that an earlier host with the same name cannot impersonate this
@@ -38,7 +37,6 @@ public struct Host: Hashable, JSONRecord {
     self.roles = roles
   }
 
-  /// The reason why the name or address is invalid, or nil if both are valid.
   public var validationError: String? {
     let isName = name.split(byte: ".", omittingEmptySubsequences: false).allSatisfy { label in
       !label.isEmpty && label.first != "-" && label.last != "-"

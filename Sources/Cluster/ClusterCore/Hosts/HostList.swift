@@ -29,13 +29,11 @@ public struct HostList: Hashable, Sendable {
 
   public subscript(name: String) -> Host? { hosts.first { $0.name == name } }
 
-  /// Returns true if the list has a record with the host's name and uid.
   public func contains(_ host: Host) -> Bool { self[host.name]?.uid == host.uid }
 
   /// The serving store and control plane hosts. Every host saves a copy of this list.
   public var servers: HostList { HostList(hosts.filter { $0.roles.isServer && $0.isServing }) }
 
-  /// Returns the hosts that have a role, except the named one.
   public func hosts(with role: HostRoles, excluding name: String) -> [Host] {
     hosts.filter { $0.roles.contains(role) && $0.name != name }
   }

@@ -6,15 +6,12 @@ public struct HostRoles: OptionSet, Hashable, Sendable, LosslessStringConvertibl
     self.rawValue = rawValue
   }
 
-  /// The host runs a store member.
   public static let store = HostRoles(rawValue: 1)
   /// The host runs an API server, a controller manager and a scheduler, and has the CA keys.
   public static let controlPlane = HostRoles(rawValue: 2)
-  /// The host runs pods.
   public static let node = HostRoles(rawValue: 4)
   public static let all: HostRoles = [.store, .controlPlane, .node]
 
-  /// The error message that describes the valid values.
   public static let invalidValueMessage =
     "expected \"all\", or a comma-separated list of store, control-plane and node"
 

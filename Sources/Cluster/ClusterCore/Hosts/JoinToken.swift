@@ -11,7 +11,6 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
   /// certificates.
   public let pin: String
 
-  /// The number of random bytes in a new token.
   public static let randomByteCount = 13
   private static let lengths = (id: 6, secret: 20, pin: 32)
 
@@ -69,7 +68,7 @@ public struct JoinTokenGrant: Hashable, Sendable {
     self.expiry = expiry
   }
 
-  /// The error for an invalid token. It does not reveal whether the token exists.
+  /// The message does not reveal whether the token exists.
   public static let unknownTokenMessage =
     "the join token is unknown or has expired; "
     + "run 'keelson token create' on a control plane host"

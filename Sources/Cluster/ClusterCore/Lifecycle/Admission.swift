@@ -35,7 +35,6 @@ public struct HostCertificateIdentity: Hashable, Sendable {
   public let name: String
   public let uids: [String]
 
-  /// The response to a request for new certificates.
   public enum RenewalDecision: Hashable, Sendable {
     case issue(Host)
     /// The store has lost the node's record, so it is written before certificates are issued.

@@ -20,7 +20,6 @@ public struct StartPlan: Hashable, Sendable {
   public var hadMemberData = false
   /// Whether components that are already running are restarted.
   public var restarts = false
-  /// Whether this start has changed the API virtual IP.
   public var hasNewAPIAddress = false
   /// Whether the start ends only after every process is ready.
   public var waits = true

@@ -7,7 +7,6 @@ public struct UpgradePlan: Hashable, Sendable {
   public var components: [Component] = []
   public var isSupervised = true
   public var isSupervisorOutdated = false
-  /// The number of store members in the cluster.
   public var memberCount = 1
   public var skipsBackup = false
   public var bug: LifecycleBug?

@@ -39,10 +39,9 @@ public struct NetworkChecks: Sendable {
     self.node = node
   }
 
-  /// The delay before the next round.
   public var interval: Duration { failures.isEmpty ? .seconds(10) : .seconds(3) }
 
-  /// Returns the nodes to test now. A node stays selected while its checks fail.
+  /// A node stays selected while its checks fail.
   public mutating func peersToTest(among others: [String]) -> [String] {
     let sorted = others.sorted()
     let ring = sorted.filter { $0 > node } + sorted.filter { $0 < node }
@@ -54,7 +53,7 @@ public struct NetworkChecks: Sendable {
     return ring.prefix(2) + [stuck ?? rest[rotation]]
   }
 
-  /// Records a round. Each result is the reason for the failure, or nil on success.
+  /// Each result is the reason for the failure, or nil on success.
   public mutating func record(_ results: [Check: String?], at now: Instant) {
     let earlier = exchange(&failures, with: [:])
     for (check, reason) in results {

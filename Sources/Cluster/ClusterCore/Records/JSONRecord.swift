@@ -12,7 +12,6 @@ public protocol JSONRecord: JSONRepresentable {
 }
 
 extension JSONRecord {
-  /// Fails if a required member is missing or invalid.
   public init?(_ json: JSONValue?) {
     self = Self.jsonDefaults
     guard readMembers(of: json) else { return nil }

@@ -3,7 +3,6 @@ public import JSON
 
 /// A type that can be the value of a member of a `JSONRecord`.
 public protocol JSONRepresentable: Sendable {
-  /// Returns nil if `json` has the wrong type or an invalid value.
   static func decode(_ json: JSONValue) -> Self?
   var json: JSONValue { get }
 }

@@ -14,7 +14,6 @@ public struct ProcessSample: Hashable, Sendable {
   }
 
   public enum ThreadActivity: Hashable, Sendable {
-    /// Every thread sleeps.
     case sleeping
     /// A thread runs, or waits for a CPU, the disk or a debugger.
     case busy
@@ -55,7 +54,7 @@ public struct LivenessCheck: Sendable {
   /// large log.
   private static let startupCPUTimeMax = Duration.seconds(3600)
 
-  /// Records a sample. The caller must send a probe if the sample's probe is idle.
+  /// The caller must send a probe if the sample's probe is idle.
   mutating func record(_ sample: ProcessSample) -> Failure? {
     switch sample.probe {
     case .idle:

@@ -18,8 +18,7 @@ public struct ProcessSupervision: Core, Sendable {
     case removed(String)
     /// The result of `start`. The PID is nil if the start failed.
     case started(String, pid: Int32?)
-    /// The process has exited. `wasRequested` is true if a command stopped the process in order to
-    /// restart it.
+    /// `wasRequested` is true if a command stopped the process in order to restart it.
     case exited(String, pid: Int32, wasRequested: Bool)
     /// A second process must start and take over the sockets of the running one.
     case successorRequested(String)

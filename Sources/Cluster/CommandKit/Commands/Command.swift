@@ -10,7 +10,6 @@ public struct Command: Sendable {
   /// Runs the command with the arguments after its name, and returns the exit code.
   public let run: @Sendable ([String]) -> Int32
 
-  /// The arguments that may follow the command's name.
   public enum Syntax: Sendable {
     case verbs(CommandTable)
     /// The flags are declared on demand, since every start of the program lists all commands.
@@ -39,7 +38,7 @@ public struct Command: Sendable {
     self.run = { run(flags(), $0) }
   }
 
-  /// Creates a command from a table of subcommands. `arrange` may reorder the arguments first.
+  /// `arrange` may reorder the arguments first.
   public init(
     _ table: CommandTable, name: String,
     arrange: @escaping @Sendable ([String]) -> [String] = { $0 }

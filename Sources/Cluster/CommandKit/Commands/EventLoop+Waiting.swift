@@ -19,7 +19,7 @@ extension EventLoop {
     }
   }
 
-  /// Suspends the task for a time. Throws as soon as the task is cancelled.
+  /// Throws as soon as the task is cancelled.
   public func sleep(for time: Duration) async throws {
     let (stream, continuation) = AsyncStream<Void>.makeStream()
     submit { [self] in _ = schedule(after: time) { continuation.finish() } }

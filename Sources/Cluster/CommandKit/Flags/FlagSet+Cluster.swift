@@ -2,7 +2,6 @@ public import Base
 import EventLoop
 
 extension FlagSet {
-  /// Declares the flags of a command that works on a cluster directory.
   public static func forClusterCommand(_ command: String, operands: String = "") -> FlagSet {
     var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
     flags.declare(

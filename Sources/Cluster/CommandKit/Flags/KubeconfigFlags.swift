@@ -5,7 +5,6 @@ public import KubeClientCore
 import Linux
 
 extension FlagSet {
-  /// Declares the flags of a command that connects to the API server as kubectl does.
   public mutating func declareAPIAccessFlags(
     default order: String = "$KUBECONFIG, then this host's cluster, then ~/.kube/config"
   ) {

@@ -23,7 +23,6 @@ public struct DirectObjectClient: Sendable {
 
   /// The maximum number of keys that one Txn reads. etcd allows 128 operations.
   private static let keysMax = 128
-  /// The number of objects in one page of a list.
   private static let pageSize: Int64 = 500
 
   /// Returns a context that provides names, UIDs and timestamps for a write.
@@ -169,8 +168,8 @@ public struct DirectObjectClient: Sendable {
     }
   }
 
-  /// Commits the transaction. Returns false if a comparison fails. No Event lease is needed,
-  /// because administrator commands record no Events.
+  /// Returns false if a comparison fails. No Event lease is needed, because administrator commands
+  /// record no Events.
   public func commit(_ transaction: ObjectTransaction) async throws -> Bool {
     var request = transaction.txnRequest(eventLease: 0)
     request.client = "keelson"

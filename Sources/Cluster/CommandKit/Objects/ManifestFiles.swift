@@ -26,7 +26,7 @@ public struct ManifestFiles {
     !values.repeatedValues("filename").isEmpty || !values.text("kustomize").isEmpty
   }
 
-  /// Reads all manifests. Throws if any is invalid, so that nothing is written.
+  /// Throws if any manifest is invalid, so that nothing is written.
   public func readManifests(definitions: () async throws -> ClusterView) async throws -> (
     manifests: [Manifest], input: ManifestInput
   ) {
@@ -83,8 +83,7 @@ public struct ManifestFiles {
     }
   }
 
-  /// Throws if the manifests have problems. With `--skip-unknown-kinds`, unknown kinds only cause
-  /// warnings.
+  /// With `--skip-unknown-kinds`, unknown kinds only cause warnings.
   private func requireNoProblems(_ reader: ManifestReader) throws {
     let unknown = reader.unknownKinds
     var lines = unknown.prefix(Self.unknownKindsMax).map(\.description)

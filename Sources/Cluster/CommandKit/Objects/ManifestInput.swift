@@ -18,7 +18,7 @@ public struct ManifestInput: Sendable {
     (self.files, self.namespace, self.isNamespaceGiven) = (files, namespace, isNamespaceGiven)
   }
 
-  /// Parses the files. `definitions` is called only if they have a kind that is not built in.
+  /// `definitions` is called only if the files have a kind that is not built in.
   public func parseManifests(definitions: () async throws -> ClusterView) async throws
     -> ManifestReader
   {

@@ -5,7 +5,6 @@ public import KubeClient
 import Linux
 
 extension FlagSet {
-  /// Declares the flags that `runAddOnProcess` reads.
   public mutating func declareAddOnProcessFlags() {
     declareAPIAccessFlags()
     declare("log-level", .text, default: "info", help: "log level: debug, info, warn or error")

@@ -5,7 +5,6 @@ import KubeClient
 import Linux
 
 extension FlagSet {
-  /// Declares the flags of an add-on process that runs an `AddOnServer`.
   mutating func declareAddOnServerFlags() {
     declareAddOnProcessFlags()
     declare("listen", .repeated, help: "IP:PORT on which to serve HTTPS; can be repeated")

@@ -10,7 +10,6 @@ enum SigningFlags {
   private static let general = "cluster-signing"
   private static let tokenKey = "service-account-private-key-file"
 
-  /// Returns the prefix of a signer's certificate and key flags.
   private static func flagPrefix(of signer: SigningRequest.Signer) -> String {
     switch signer {
     case .client: "\(general)-kube-apiserver-client"

@@ -271,7 +271,6 @@ public struct AgentFlags {
 extension FlagValues {
   public func enforcesPolicies() throws(InvalidFlagError) -> Bool { try isOn("policy") }
 
-  /// Reads a flag whose value is `on` or `off`.
   public func isOn(_ name: String) throws(InvalidFlagError) -> Bool {
     guard let isOn = ["on": true, "off": false][text(name)] else {
       throw InvalidFlagError("--\(name): expected on or off")

@@ -50,7 +50,6 @@ public struct BGPFlags {
     if let peers { settings.peers = peers }
   }
 
-  /// Returns the flags that give a proxy these settings.
   public static func arguments(for settings: BGPSettings) -> [String] {
     guard settings.isEnabled else { return [] }
     return ["--bgp-as", "\(settings.asNumber)"]

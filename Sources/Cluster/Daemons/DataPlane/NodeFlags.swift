@@ -222,7 +222,6 @@ struct NodeFlags {
 }
 
 extension AgentFlags {
-  /// Throws if one of the flags that `NodeFlags` declares is invalid.
   public func validateNodeFlags() throws(InvalidFlagError) {
     var unused = AgentConfiguration(node: "", directory: "", address: "", executable: "")
     try NodeFlags(values: values).apply(to: &unused)

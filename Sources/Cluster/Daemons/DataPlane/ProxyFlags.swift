@@ -126,7 +126,6 @@ public struct ProxyFlags {
     try enumValue("overlay", of: "none, vxlan, ipip, wireguard")
   }
 
-  /// Throws if the overlay or a BGP peer does not fit a node's IP families.
   public static func validateIPFamilies(
     _ overlay: OverlayMode, _ bgp: BGPSettings, families: [IPFamily]
   ) throws(InvalidFlagError) {

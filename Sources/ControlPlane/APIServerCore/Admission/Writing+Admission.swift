@@ -54,7 +54,6 @@ extension WriteRequest {
 }
 
 extension RequestState {
-  /// Returns the members of the request's CreateOptions, UpdateOptions or DeleteOptions.
   func admissionOptions() throws(APIStatus) -> JSONObject {
     guard info.verb == .delete || info.verb == .deletecollection else {
       var options = JSONObject()

@@ -90,7 +90,7 @@ struct ExtensionAPIs: Sendable {
     return due.compactMap { apis[$0] }
   }
 
-  /// Records the result of a check. Returns nil if the APIService has changed in the meantime.
+  /// Returns nil if the APIService has changed in the meantime.
   mutating func finishCheck(
     _ spec: ExtensionAPI.Spec, now: Instant, random: inout PRNG,
     _ update: (inout ExtensionAPI) -> Void

@@ -37,7 +37,7 @@ struct ExtensionDiscoveryCheck: Sendable {
     }
   }
 
-  /// Records the results of the calls. A failing server keeps its previous resources.
+  /// A failing server keeps its previous resources.
   func apply(_ outcomes: [OutboundCall.Outcome], to api: inout ExtensionAPI) {
     for index in stride(from: 0, to: outcomes.count - 1, by: 2) {
       guard let list = Self.parseJSONBody(outcomes[index]) else { continue }

@@ -33,7 +33,6 @@ public struct AuditEvent: Sendable {
     self.time = time
   }
 
-  /// The approximate memory size of the event.
   public var byteCount: Int {
     1024 + request.target.utf8.count + request.fields.listBytes + request.body.count
       + (response?.body.count ?? 0)
@@ -75,7 +74,7 @@ public struct AuditEvent: Sendable {
     return Bytes(JSONValue.object(event).text() + "\n")
   }
 
-  /// The source IPs. The client can forge all but the last.
+  /// The client can forge all but the last source IP.
   private var sources: [String] {
     let forwarded =
       request.fields.listElements("x-forwarded-for") + request.fields.listElements("x-real-ip")
@@ -86,7 +85,7 @@ public struct AuditEvent: Sendable {
     return addresses.last == request.address ? addresses : addresses + [request.address]
   }
 
-  /// Returns the object reference. For a create request, the name is only in the body.
+  /// For a create request, the name is only in the body.
   private func objectReference(_ body: JSONValue?) -> JSONValue? {
     guard case .resource(let resource) = request.auditedAttributes.target else { return nil }
     let name = resource.name.isEmpty ? AnyKind.Object(value: body).metadata.name : resource.name
@@ -151,7 +150,7 @@ public struct AuditEvent: Sendable {
 }
 
 extension APIRequest {
-  /// The attributes to audit. A request that cannot be parsed is logged as a non-resource request.
+  /// A request that cannot be parsed is logged as a non-resource request.
   var auditedAttributes: AccessAttributes {
     info.map(Authorization.attributes)
       ?? AccessAttributes(verb: method.lowercased(), .path(target))

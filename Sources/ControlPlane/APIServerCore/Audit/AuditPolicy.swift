@@ -29,7 +29,7 @@ public struct AuditPolicy: Equatable, Sendable {
     var omitsManagedFields = false
   }
 
-  /// A policy rule. An empty list in any of its fields matches everything.
+  /// An empty list in any of the rule's fields matches everything.
   private struct Rule: Equatable, Sendable {
     let settings: Settings
     let users: [String]

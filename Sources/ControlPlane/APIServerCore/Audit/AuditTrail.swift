@@ -38,8 +38,7 @@ struct AuditTrail: Sendable {
 
   func auditID(of id: RequestID) -> String? { records[id]?.event.auditID }
 
-  /// Starts tracking a request. A client may supply the audit ID, so that it is the same in the
-  /// logs of all servers.
+  /// A client may supply the audit ID, so that it is the same in the logs of all servers.
   mutating func recordArrival(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
     let given = request.fields["audit-id"]?.prefix(Self.givenIDBytesMax).text ?? ""
     let auditID = given.isEmpty ? ObjectNames.generateUID(&random) : given
@@ -130,7 +129,6 @@ struct AuditTrail: Sendable {
     log(record.event, .responseComplete, at: time)
   }
 
-  /// Ends the records of all open streams when the server stops.
   mutating func endAllRecords(at time: WallTime) {
     for id in records.keys.sorted() { recordEnd(id, at: time) }
   }

@@ -94,7 +94,7 @@ struct OIDCKeyCache: Sendable {
         ? Self.interval : max(Self.minFetchInterval, min(retryAfter, .seconds(10))))
   }
 
-  /// Starts a fetch if one is due. Pass the response to `handle`.
+  /// Pass the response to `handle`.
   mutating func startFetchIfDue(now: Instant) -> ShellRequest? {
     guard case .idle = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
     if let file = settings.keyFile {

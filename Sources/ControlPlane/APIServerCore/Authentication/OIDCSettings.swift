@@ -20,7 +20,6 @@ public struct OIDCSettings: Equatable, Sendable {
   /// The claim that holds the groups. If it is empty, users get no groups from the issuer.
   public var groupsClaim = ""
   public var groupsPrefix = ""
-  /// The claims that a token must have, with these values.
   public var requiredClaims: [String: String] = [:]
 
   /// A token is accepted this many seconds before its `nbf`, because the issuer's clock may be

@@ -13,7 +13,6 @@ struct NodeAuthorizer {
   let node: String
   let view: ClusterView
 
-  /// Rules that are the same for every node.
   private static let rules = [
     PolicyRule(
       verbs: ["create"], groups: ["authentication.k8s.io"], resources: ["tokenreviews"]),

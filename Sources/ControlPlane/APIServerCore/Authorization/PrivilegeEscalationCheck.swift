@@ -52,7 +52,7 @@ enum PrivilegeEscalationCheck {
     }
   }
 
-  /// Compares two objects, ignoring the garbage collector's fields, which grant no permissions.
+  /// The garbage collector's fields grant no permissions.
   private static func isEqualIgnoringGCFields(_ object: JSONObject, _ old: JSONObject) -> Bool {
     var (left, right) = (object, old)
     for name in ["ownerReferences", "finalizers", "managedFields"] {

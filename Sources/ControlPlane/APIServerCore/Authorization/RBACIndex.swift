@@ -11,7 +11,7 @@ struct RBACIndex: Sendable {
   /// The grants of RoleBindings, by namespace.
   private var grants: [String: [Subject: [Grant]]] = [:]
 
-  /// The subject of a binding. A service account counts as a user.
+  /// A service account counts as a user.
   private enum Subject: Hashable {
     case user(ExactString)
     case group(ExactString)

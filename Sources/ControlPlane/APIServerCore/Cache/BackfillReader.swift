@@ -42,7 +42,7 @@ struct BackfillReader: Sendable {
     return request
   }
 
-  /// Adds events to the window. Objects that `view` has already decoded are reused.
+  /// Objects that `view` has already decoded are reused.
   mutating func apply(_ events: [Event], upTo revision: Int64, _ view: ClusterView, now: Instant) {
     for change in informer.handle(events: events, upTo: revision, now: now)
     where change.revision <= end {
@@ -62,7 +62,6 @@ struct BackfillReader: Sendable {
 
   mutating func dueAction(_ now: Instant) -> Informer.Action? { informer.dueAction(now: now) }
 
-  /// Returns the stored version of the object, or nil if it cannot be decoded.
   private mutating func version(
     of value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) -> PastChange.Version? {

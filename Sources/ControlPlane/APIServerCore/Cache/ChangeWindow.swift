@@ -11,7 +11,6 @@ final class PastChange: Sendable {
   /// Nil if the object was deleted.
   let new: Version?
 
-  /// One version of an object: its encoded value and the fields that selectors match.
   struct Version: Sendable {
     let value: Bytes
     /// Most changes are never matched against a selector, and so need not be parsed.

@@ -30,7 +30,6 @@ struct InitialList: Sendable {
     nextExpectedPage = nextNumber
   }
 
-  /// Whether all pages have arrived and their objects are in the view.
   var isComplete: Bool { hasLastPage && nextExpectedPage == nextNumber }
 
   mutating func makePage(

@@ -8,7 +8,6 @@ import ReconcilerKit
 /// nothing for the index, and other labels cost no memory. The first such list scans all objects,
 /// while the label is indexed incrementally.
 struct ObjectLabelIndex: Sendable {
-  /// The maximum number of indexed pairs of kind and label key.
   static let columnCountMax = 32
   /// The minimum age at which a label's index can be evicted, so that two indexes cannot keep
   /// evicting each other.
@@ -81,7 +80,6 @@ struct ObjectLabelIndex: Sendable {
     columns.append(LabelIndex(kind: scope.kind, label: label, createdAt: now))
   }
 
-  /// Indexes one slice of the view's objects.
   mutating func indexNextSlice(from view: ClusterView) {
     guard let index = columns.firstIndex(where: { $0.filledUpTo != nil }),
       let last = columns[index].filledUpTo
@@ -111,7 +109,6 @@ struct ObjectLabelIndex: Sendable {
 
 /// Binary searches over objects that are sorted by key.
 extension ArraySlice<StoredObject> {
-  /// Returns the index of the first object whose key is greater.
   func index(after key: Bytes) -> Int { partitionPoint { $0 <= key } }
 
   fileprivate func objectsWithKey(prefix: String) -> ArraySlice<StoredObject> {

@@ -47,7 +47,6 @@ struct WatchCache: Sendable {
   /// Nil once the initial list is complete.
   private var initialList: InitialList? = InitialList(after: nil)
 
-  /// An action that the cache requests from its owner, or an update of its view.
   enum Action: Sendable {
     /// Request these keys, and decode the previous page. There is no page at the start of a list or
     /// during a relist.
@@ -103,7 +102,6 @@ struct WatchCache: Sendable {
     translateInformerAction(informer.handle(delivery, now: now, random: &random))
   }
 
-  /// Returns the actions whose timers have expired.
   mutating func dueActions(_ now: Instant) -> [Action] {
     [informer.dueAction(now: now), past?.dueAction(now)].compactMap {
       $0.flatMap { translateInformerAction($0) }
@@ -136,7 +134,7 @@ struct WatchCache: Sendable {
     }
   }
 
-  /// Adds a decoded page. Returns nil until the initial list is complete.
+  /// Returns nil until the initial list is complete.
   mutating func addPage(_ page: PageObjects) -> Update? {
     initialList?.add(page)
     guard let first = initialList, first.isComplete else { return nil }
@@ -190,7 +188,6 @@ struct WatchCache: Sendable {
   /// The watch that updates the view.
   var watch: StoreWatchID? { informer.watch }
 
-  /// The watch that loads past changes, if any.
   var backfillWatch: StoreWatchID? { past?.informer.watch }
 
   /// `watch` is the ID for a new watch, in case the oldest changes were compacted and the rest must
@@ -216,7 +213,6 @@ struct WatchCache: Sendable {
   /// included, because they are selected by content in large numbers.
   static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
 
-  /// Returns the unreadable keys that were found since the last call.
   mutating func drainNewlyUnreadable() -> [UnreadableKey] {
     defer { newlyUnreadable = [] }
     return newlyUnreadable

@@ -7,7 +7,6 @@ import Schemas
 
 /// One call to a CRD's conversion webhook (apiextensions.k8s.io ConversionReview).
 struct ConversionWebhookCall: Sendable {
-  /// The maximum number of objects in one call.
   static let objectsMax = 100
   /// No more objects are added once a call reaches this size.
   static let bytesMax = 1 << 20
@@ -100,7 +99,7 @@ struct ConversionWebhookCall: Sendable {
     return response
   }
 
-  /// Checks a converted object. A webhook may change no metadata but labels and annotations.
+  /// A webhook may change no metadata but labels and annotations.
   private func validated(
     _ converted: JSONObject, against original: JSONObject
   ) throws(APIStatus) -> JSONObject {

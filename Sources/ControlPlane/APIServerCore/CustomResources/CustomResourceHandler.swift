@@ -54,13 +54,11 @@ enum CustomResourceHandler {
 
 /// The state of a request for a custom resource or a CRD while it waits.
 struct CustomResourceProgress: Sendable {
-  /// The read that is waiting for conversion.
   var reading: PendingRead?
   /// The conversion of the stored object that a write modifies. `json` is nil while it is pending.
   var current: (revision: Int64, conversion: ConversionWebhookCall, json: JSONObject?)?
   /// The commit that is waiting for conversion to the storage version.
   var storing: (commit: PendingCommit, key: ObjectKey, conversion: ConversionWebhookCall)?
-  /// The warnings for the response of a waiting write.
   var warnings: [String] = []
   /// The CRD that is being written, and the closure that builds the response.
   var definition: (name: String, answer: @Sendable (Int64) -> APIResponse)?
@@ -69,7 +67,6 @@ struct CustomResourceProgress: Sendable {
 }
 
 extension APICore {
-  /// Returns the resource that a request names, whether it is built in or custom.
   public func resource(for requested: RequestInfo.ResourceRequest) -> Resource? {
     cache.view.types.resource(
       group: requested.group, version: requested.version, plural: requested.plural)
@@ -77,7 +74,6 @@ extension APICore {
 }
 
 extension RequestState {
-  /// Looks up the custom resource that the path names.
   mutating func resolveCustomResource(in types: APITypes) {
     guard let requested = info.resource else { return }
     let found = types.resource(

@@ -32,7 +32,7 @@ public struct DashboardCookie: Sendable {
 
   public static func sessionSecret(cookie: String, key: String) -> String { cookie + ";" + key }
 
-  /// Returns the header field that sets the cookie. A lifetime of 0 seconds removes it.
+  /// A lifetime of 0 seconds removes the cookie.
   public func setCookieHeader(_ value: String, seconds: Int64) -> HeaderField {
     let attributes = "Path=/; Max-Age=\(seconds); Secure; HttpOnly; SameSite=Strict"
     return HeaderField("set-cookie", Bytes("\(name)=\(value); \(attributes)"))

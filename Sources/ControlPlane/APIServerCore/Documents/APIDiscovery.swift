@@ -31,7 +31,6 @@ enum APIDiscovery {
     return found.map { documentResponse($0, "application/json", exchange) }
   }
 
-  /// Returns the document, or 304 if the client already has it.
   private static func documentResponse(
     _ document: Document, _ contentType: String, _ exchange: RequestState
   ) -> APIResponse {

@@ -49,7 +49,6 @@ struct OpenAPIPart: Sendable {
         + [end])
   }
 
-  /// Returns the schemas of these built-in types and of all types that they reference.
   static func schemas(of types: [String], _ schemas: OpenAPISchemas) -> JSONObject {
     JSONObject(
       distinct: OpenAPISchemas.transitivelyReferencedTypes(of: types).map {

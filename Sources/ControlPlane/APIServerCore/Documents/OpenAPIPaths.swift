@@ -44,7 +44,6 @@ struct OpenAPIPaths: Sendable {
     return paths
   }
 
-  /// The types that the operations reference.
   var types: [String] {
     var kinds = version.resources.map { "\($0.kind.apiVersion)/\($0.kind.name)" }
     for resource in version.resources {

@@ -70,7 +70,7 @@ enum OpenAPIV3Handler {
     version.group.isEmpty ? "api/\(version.version)" : "apis/\(version.name)"
   }
 
-  /// Builds a document. `texts` caches each type's schema for all documents.
+  /// `texts` caches each type's schema for all documents.
   private static func buildDocument(of version: GroupVersion, _ texts: inout [String: String])
     -> Bytes
   {

@@ -7,7 +7,6 @@ import Objects
 extension APICore {
   /// The largest request body that is parsed without waiting for a time slice.
   private static let lightBodyBytesMax = 16 << 10
-  /// The fixed cost of running a handler.
   private static let handlerCost = 4
 
   /// Returns false if the request must wait. It is resumed when it can proceed.

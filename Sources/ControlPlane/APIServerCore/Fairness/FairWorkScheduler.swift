@@ -13,7 +13,6 @@ struct FairWorkScheduler: Sendable {
   /// The weight of the exempt level, which has no shares but must still leave time for the others.
   static let exemptWeight = 100
 
-  /// The level and flow that a piece of work is charged to.
   struct ChargeTarget: Hashable, Sendable {
     let level: String
     /// The level's relative share of time slices, at least 1.

@@ -143,8 +143,7 @@ struct FlowControl: Sendable {
 
   // MARK: - Requests
 
-  /// Classifies a request. A queued request is later returned by `seatNextRequest` or
-  /// `removeNextTimedOut`.
+  /// A queued request is later returned by `seatNextRequest` or `removeNextTimedOut`.
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
   ) -> AdmissionResult {
@@ -188,7 +187,6 @@ struct FlowControl: Sendable {
     return id
   }
 
-  /// Removes one request that has waited too long from its queue.
   mutating func removeNextTimedOut(now: Instant) -> RequestID? {
     while let first = deadlines.first {
       guard case .queued? = tickets[first.id]?.state else {
@@ -221,7 +219,6 @@ struct FlowControl: Sendable {
 
   func responseHeaders(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
 
-  /// Returns the level and flow that the request's processing time is charged to.
   func chargeTarget(of id: RequestID) -> FairWorkScheduler.ChargeTarget {
     let ticket = tickets[id] ?? RequestEntry(schema: Self.catchAllSchema, flow: 0)
     let settings = levels[ticket.schema.level]?.settings

@@ -33,7 +33,7 @@ final class FlowSchema: Sendable {
     let isClusterWide: Bool
   }
 
-  /// Parses the schema's spec. The UIDs are empty for a fallback schema.
+  /// The UIDs are empty for a fallback schema.
   init(name: String, spec: FlowcontrolV1.FlowSchemaSpec, uid: String = "", levelUID: String = "") {
     self.name = name
     level = spec.priorityLevelConfiguration.name
@@ -77,7 +77,7 @@ final class FlowSchema: Sendable {
     rules.contains { Self.matchesSubject($0, user) && Self.covers($0, info) }
   }
 
-  /// Returns a hash that identifies the request's flow. Collisions between flows are rare.
+  /// Collisions between flows are rare.
   func flowHash(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
     switch distinguisher {
     case "ByUser": seed | UInt64(CRC32C.checksum(Bytes(user.name)))

@@ -56,8 +56,8 @@ enum DeletedPodSearch {
     return .respond(APIResponse(.ok, fields, body: Bytes(list.json.text())))
   }
 
-  /// Builds the query. A user who has permission only in the namespace cannot see the pods of an
-  /// earlier namespace with the same name.
+  /// A user who has permission only in the namespace cannot see the pods of an earlier namespace
+  /// with the same name.
   private static func query(
     _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
   ) throws(APIStatus) -> DeletedPodQuery {

@@ -20,7 +20,6 @@ public struct HistoryRequest: Sendable {
   /// Every API object at `revision`, which includes all writes from before the request.
   public let view: ClusterView
   public let revision: Int64
-  /// Whether RBAC lets the user do this.
   public let allows: @Sendable (AccessAttributes) -> Bool
   private let target: APIRequestTarget
 

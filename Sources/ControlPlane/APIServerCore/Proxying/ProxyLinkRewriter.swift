@@ -13,7 +13,7 @@ struct ProxyLinkRewriter: Equatable, Sendable {
   /// The content of these elements is not markup (HTML §13.1.2).
   private static let textElements: Set<String> = ["script", "style", "textarea", "title"]
 
-  /// Returns the rewritten link. Relative links and links to other hosts are unchanged.
+  /// Relative links and links to other hosts are unchanged.
   func rewrittenLink(_ link: ArraySlice<UInt8>) -> [UInt8] {
     let origin = origins.first { link.starts(with: "\($0)/".utf8) } ?? ""
     let path = link.dropFirst(origin.utf8.count)

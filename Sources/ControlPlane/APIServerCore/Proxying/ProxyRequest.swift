@@ -19,8 +19,8 @@ public struct ProxyRequest: Equatable, Sendable {
     "x-forwarded-uri", DashboardCookie.keyField,
   ]
 
-  /// Handles an authorized request. Throws 400 for an invalid name, 404 for an unknown object, and
-  /// 503 for a Service without a ready pod.
+  /// Throws 400 for an invalid name, 404 for an unknown object, and 503 for a Service without a
+  /// ready pod.
   static func handleRequest(
     _ exchange: RequestState, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext,
     random: inout PRNG

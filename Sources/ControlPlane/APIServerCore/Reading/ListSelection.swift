@@ -9,7 +9,6 @@ public struct ListSelection: Sendable {
   let scope: ObjectScope
   let revision: Int64
   private(set) var found: [StoredObject] = []
-  /// Whether more objects match than the limit allows.
   private(set) var hasMore = false
   private var rest: ArraySlice<StoredObject>
   private let limit: Int64

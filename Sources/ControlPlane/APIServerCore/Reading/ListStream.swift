@@ -7,7 +7,6 @@ import Schemas
 
 /// The items of a list, in key order.
 enum ListResponseItems: Sendable {
-  /// Objects from the view.
   case objects(ArraySlice<StoredObject>)
   /// Objects from the store, at an older revision.
   case states(ArraySlice<ObjectState>)
@@ -85,7 +84,7 @@ public struct ListStream: Sendable {
     return stream
   }
 
-  /// The response headers. The encoding is final only after the first bytes are written.
+  /// The encoding is final only after the first bytes are written.
   var fields: HeaderFields {
     var fields = representation.encoding.fields
     if !warnings.isEmpty { fields.append(warnings: warnings) }

@@ -30,7 +30,6 @@ struct ListStreams: Sendable {
     var unsent: Bytes?
   }
 
-  /// The lists of one level that are buffering or waiting to buffer.
   private struct BufferingQueue: Sendable {
     var active: [(id: RequestID, flow: UInt64)] = []
     var waiting: [(id: RequestID, flow: UInt64)] = []
@@ -60,7 +59,7 @@ struct ListStreams: Sendable {
 
   mutating func markCongested(_ id: RequestID) { entries[id]?.isCongested = true }
 
-  /// Marks the client as writable. Returns true if the list must queue for a time slice again.
+  /// Returns true if the list must queue for a time slice again.
   mutating func markWritable(_ id: RequestID) -> Bool {
     entries[id]?.isCongested = false
     defer { entries[id]?.wasSkipped = false }

@@ -53,7 +53,6 @@ struct ObjectScope: Equatable, Sendable {
     return found[found.index(after: Bytes(prefix + last))...]
   }
 
-  /// Whether the key has the scope's kind and namespace.
   func covers(_ key: ObjectKey) -> Bool {
     key.kind == kind && (namespace.map { $0 == key.namespace } ?? true)
   }

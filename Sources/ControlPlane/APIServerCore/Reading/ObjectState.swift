@@ -11,7 +11,6 @@ struct ObjectState: Sendable {
   let value: Bytes
   /// The resourceVersion, or 0 for an object that is not stored.
   let revision: Int64
-  /// The decoded object, if it is already available.
   private let decoded: StoredObject?
 
   /// Fails for a key that is not an API object's.

@@ -80,7 +80,6 @@ struct ListPlan: Sendable {
   /// 0 means no limit.
   var limit: Int64
 
-  /// The maximum number of keys in one page from the store.
   private static let pageKeysMax: Int64 = 500
 
   var unlimited: ListPlan {
@@ -145,7 +144,7 @@ struct ListPlan: Sendable {
     return .read(request)
   }
 
-  /// Adds a page to the progress. Returns nil if another page is needed.
+  /// Returns nil if another page is needed.
   private func addPage(
     _ page: RangeResponse, at revision: Int64, _ progress: inout ListProgress,
     _ serving: ServerContext

@@ -5,7 +5,7 @@ import Objects
 import Schemas
 
 extension ResponseFormat {
-  /// Where an object appears. A list item omits its kind, which the list specifies.
+  /// A list item omits its kind, which the list specifies.
   enum ObjectPosition {
     case standalone
     case item

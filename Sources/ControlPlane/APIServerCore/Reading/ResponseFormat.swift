@@ -46,7 +46,6 @@ struct ResponseFormat: Hashable, Sendable {
     case document
   }
 
-  /// Complete objects as JSON.
   static let plain = ResponseFormat()
 
   private init() {}

@@ -10,7 +10,6 @@ struct SelectableFields: Sendable {
     let label: String
     /// The paths of the value. The first non-empty value is used.
     let paths: [[String]]
-    /// The value of a missing field.
     let defaultValue: String
     /// The field's names in other API versions.
     let aliases: [String]

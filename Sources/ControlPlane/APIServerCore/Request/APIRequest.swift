@@ -24,7 +24,6 @@ public struct APIRequest: Sendable {
   public var body: Bytes
   /// The client's verified certificate, or nil if it presented none.
   public var certificate: ClientCertificate?
-  /// The client's address, for logs and warnings.
   public var address: String
   /// The host and port that the client used to reach this server, or empty if it sent none.
   public var authority = ""
@@ -48,7 +47,6 @@ public struct ClientCertificate: Equatable, Sendable {
   public let organizations: [String]
   /// The SHA-256 of the DER certificate in lowercase hexadecimal, or empty if unknown.
   public let fingerprint: String
-  /// The certificate's expiry, if known.
   public let notAfter: WallTime?
 
   public init(

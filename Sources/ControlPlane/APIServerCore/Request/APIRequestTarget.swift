@@ -61,6 +61,5 @@ public struct APIRequestTarget: Equatable, Sendable {
     self[name].map { $0 != "0" && $0.lowercased() != "false" }
   }
 
-  /// Every value of a parameter, in order.
   public func values(of name: String) -> [String] { query.values(of: name) }
 }

@@ -76,7 +76,6 @@ enum ReviewType: Hashable, Sendable {
   case selfRules
   case selfUser
   case token
-  /// A request for the `serviceaccounts/token` subresource.
   case tokenRequest
 
   init?(_ requested: RequestInfo.ResourceRequest) {

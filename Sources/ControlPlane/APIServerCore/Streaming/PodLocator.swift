@@ -3,7 +3,7 @@ import ReconcilerKit
 
 /// Finds the container and the node agent for a log or streaming request.
 enum PodLocator {
-  /// Returns the requested container. The name may be omitted if the pod has only one.
+  /// The name may be omitted if the pod has only one container.
   static func resolveContainer(
     _ requested: String, of pod: StoredObject
   ) throws(APIStatus) -> String {
@@ -23,8 +23,7 @@ enum PodLocator {
     throw .badRequest(text)
   }
 
-  /// Returns the address of a node agent. `feature` is the requested feature, for the error
-  /// message.
+  /// `feature` is the requested feature, for the error message.
   static func agent(
     of node: String, for feature: String, in view: ClusterView
   ) throws(APIStatus) -> (address: String, port: Int) {

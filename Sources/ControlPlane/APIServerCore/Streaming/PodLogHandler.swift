@@ -42,7 +42,6 @@ extension PodLogHandler {
   /// The query parameters (core/v1 PodLogOptions).
   struct Options {
     private(set) var container = ""
-    /// Whether the log of the previous container instance is requested.
     private(set) var isPrevious = false
     /// The query for the node agent, including the question mark, or empty.
     private(set) var query = ""

@@ -13,7 +13,6 @@ import Schemas
 struct APIWatchHub: Sendable {
   /// The maximum bytes for one lagging watch in one loop iteration.
   private static let sliceBytesMax = 64 << 10
-  /// The maximum number of changes to scan for one watch in one loop iteration.
   private static let sliceChangesMax = 4096
   /// Up to this many initial objects are sent without waiting for a time slice.
   private static let fewObjectsMax = 16
@@ -30,7 +29,6 @@ struct APIWatchHub: Sendable {
     /// Changes up to this revision are not sent, because the client already has them.
     var after: Int64
     var isCongested = false
-    /// Whether a table's column definitions have been sent.
     var hasSentColumns = false
     var bookmarkDue: Instant?
     /// Non-nil if a webhook converts the kind's objects.
@@ -69,7 +67,6 @@ struct APIWatchHub: Sendable {
   /// The watches in `listing` that are not yet queued in `FairWorkScheduler`. `APICore` removes and
   /// queues them.
   var newlyListing = Deque<RequestID>()
-  /// The number of the next change to send to live watches.
   private var nextLiveChange = 0
 
   var count: Int { slots.count }
@@ -146,7 +143,7 @@ struct APIWatchHub: Sendable {
     effects.append(.body(id, Bytes(), isLast: true))
   }
 
-  /// Ends all watches. Clients resume from their last revision, here or on another server.
+  /// Clients resume from their last revision, here or on another server.
   mutating func endAllWatches() -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     for id in slots.keys.sorted() { endWatch(id, &effects) }
@@ -422,7 +419,7 @@ struct APIWatchHub: Sendable {
     return nil
   }
 
-  /// Handles a conversion webhook's response. A failure ends the watch with that error.
+  /// A failure ends the watch with that error.
   mutating func handleConversionResponse(_ id: RequestID, _ shellResponse: ShellResponse)
     -> [APICore.Effect]
   {

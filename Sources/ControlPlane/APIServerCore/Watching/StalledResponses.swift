@@ -20,10 +20,8 @@ struct StalledResponses: Sendable {
     queue.append(Deadline(at: until, id: id))
   }
 
-  /// Stops tracking a response that has resumed or ended.
   mutating func stopTracking(_ id: RequestID) { deadlines[id] = nil }
 
-  /// Removes and returns the responses that have stalled for too long.
   mutating func removeExpired(_ now: Instant) -> [RequestID] {
     var found: [RequestID] = []
     guard !queue.isEmpty else { return found }

@@ -45,7 +45,7 @@ struct WatchEncoding: Hashable, Sendable {
     return ["content-type": type, "cache-control": "no-cache, private"]
   }
 
-  /// Encodes an event. `columns` is true for the first frame of a table watch.
+  /// `columns` is true for the first frame of a table watch.
   func encodeEvent(
     _ type: WatchEventType, _ state: ObjectState, columns: Bool, now: WallTime
   ) -> Bytes {

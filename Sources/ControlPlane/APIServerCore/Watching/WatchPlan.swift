@@ -14,9 +14,7 @@ public struct WatchPlan: Sendable {
   enum Start: Equatable, Sendable {
     /// All existing objects as ADDED events, followed by a bookmark if `marksEnd` is true.
     case objects(marksEnd: Bool)
-    /// The changes from now on.
     case now
-    /// The changes after a revision.
     case after(Int64)
   }
 }

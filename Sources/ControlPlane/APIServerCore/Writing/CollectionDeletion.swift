@@ -14,7 +14,6 @@ struct CollectionDeletion: Sendable {
   var unfiltered: ArraySlice<StoredObject> = []
   /// The in-flight webhook conversion of the first batch of `unfiltered`.
   var conversion: ConversionWebhookCall?
-  /// The index of the next object to delete.
   var next = 0
   /// The revision of the view that the objects were read from.
   let revision: Int64

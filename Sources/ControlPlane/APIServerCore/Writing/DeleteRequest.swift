@@ -82,7 +82,6 @@ struct DeleteRequest: Equatable, Sendable {
     return MetaV1.DeleteOptions(try reader.decode(request).object)
   }
 
-  /// Converts the query parameters to a DeleteOptions object.
   private static func queryOptions(in target: APIRequestTarget) throws(APIStatus)
     -> MetaV1.DeleteOptions
   {

@@ -52,7 +52,7 @@ struct GoJSONSyntaxChecker {
     if offset < text.count { throw invalidCharacterError(text[offset], "after top-level value") }
   }
 
-  /// Scans a value. Returns true if it opened a container whose first value must follow.
+  /// Returns true if the value opened a container whose first value must follow.
   private mutating func scanValue() throws(Failure) -> Bool {
     let byte = try readNonSpaceByte()
     switch byte {

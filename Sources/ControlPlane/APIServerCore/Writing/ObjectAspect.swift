@@ -16,7 +16,6 @@ enum ObjectAspect: String, Hashable, Sendable {
   case ephemeralContainers = "ephemeralcontainers"
   /// The resources of a pod's containers.
   case resize
-  /// The approval of a CertificateSigningRequest.
   case approval
 
   func bodyKind(_ target: WriteTarget) -> Kind {

@@ -15,7 +15,6 @@ struct RequestBodyDecoder {
   /// Whether the body is an options object, which exists in every group and has no resource.
   var isOptions = false
 
-  /// The duplicates that were found while parsing the body.
   private struct DuplicateFields {
     var hasDuplicateMember = false
     var repeatedKeys = DuplicateYAMLKeys([])
@@ -159,7 +158,7 @@ struct RequestBodyDecoder {
 
   // MARK: - Fields
 
-  /// Normalizes and validates a decoded object. `text` is the original body if it is JSON.
+  /// `text` is the original body if it is JSON.
   private func validated(
     _ object: JSONObject, _ found: DuplicateFields, text: Bytes?
   ) throws(APIStatus) -> DecodedObject {

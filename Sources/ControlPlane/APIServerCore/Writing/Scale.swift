@@ -11,12 +11,11 @@ enum Scale {
   private static let specPath = MemberPath(".spec.replicas")
   private static let actualPath = MemberPath(".status.replicas")
 
-  /// Returns the path of the desired replica count in objects of a kind.
   static func specReplicasPath(_ kind: Kind) -> MemberPath {
     kind.custom?.version.scale?.specReplicas ?? specPath
   }
 
-  /// Returns the Scale of a custom object. Throws 500 if it has no replicas field.
+  /// Throws 500 if the custom object has no replicas field.
   static func scaleState(
     of state: ObjectState, _ custom: CustomKindVersion, _ kind: Kind
   ) throws(APIStatus) -> ObjectState {
@@ -29,7 +28,6 @@ enum Scale {
     return ObjectState(state.key, fromObject(object, kind).bytes, revision: state.revision)
   }
 
-  /// Returns the Scale that the scale subresource serves for an object.
   static func fromObject(_ object: JSONObject, _ kind: Kind) -> JSONObject {
     let meta = object["metadata"]
     var scaleMetadata = JSONObject()

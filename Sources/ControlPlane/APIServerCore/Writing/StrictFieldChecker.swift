@@ -27,14 +27,12 @@ struct StrictFieldChecker {
   /// The maximum number of errors that Kubernetes reports.
   private static let errorsMax = 100
 
-  /// The expected type of a value.
   enum ExpectedType {
     case type(FieldType)
     /// Any value that the decoder reads generically. Only duplicate members are reported.
     case free
     /// A value with a custom decoder. Nothing is reported.
     case opaque
-    /// The operations of a JSON patch.
     case patch
     case operation
   }

@@ -173,7 +173,6 @@ extension WriteRequest {
 /// The PUT rules of each kind (AllowCreateOnUpdate and AllowUnconditionalUpdate in Kubernetes'
 /// strategies).
 enum UpdateRules {
-  /// The kinds for which a PUT creates a missing object.
   static let createOnUpdateKinds: Set<Kind> = [
     .clusterRole, .clusterRoleBinding, .endpoints, .event, .lease, .limitRange, .role,
     .roleBinding, .service,

@@ -92,7 +92,6 @@ struct WriteRequest {
   var context: PlanContext
   /// The warnings for writes that the registry accepted. Rejected writes get none.
   private(set) var warnings: [String] = []
-  /// The webhook call that the write is waiting for, if any.
   private(set) var pendingWebhook: Rejection?
   /// Whether the client writes a Scale, which webhooks and policies then see.
   var admitsAsScale = false

@@ -15,7 +15,6 @@ struct WriteOptions: Equatable, Sendable {
   /// Whether server-side apply takes over fields from other managers.
   var isForced = false
 
-  /// How unknown and duplicate fields are handled.
   enum FieldValidation: String, Sendable {
     case ignore = "Ignore"
     case warn = "Warn"

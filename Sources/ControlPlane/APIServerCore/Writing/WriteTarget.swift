@@ -54,12 +54,11 @@ struct WriteTarget: Equatable, Sendable {
     }
   }
 
-  /// The object's key. The path must name an object.
+  /// The path must name an object.
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 }
 
 extension APIStatus {
-  /// The error for a path that is served, but not with this method.
   static let methodNotAllowed = APIStatus(
     405, "MethodNotAllowed", "the server does not allow this method on the requested resource",
     Details())

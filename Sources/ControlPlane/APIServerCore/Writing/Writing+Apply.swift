@@ -151,7 +151,6 @@ extension JSONValue {
 }
 
 extension Scale {
-  /// Converts an applied Scale to an apply configuration for the scaled object.
   fileprivate static func applyConfiguration(
     _ scale: JSONObject, _ kind: Kind
   ) throws(APIStatus) -> JSONObject {

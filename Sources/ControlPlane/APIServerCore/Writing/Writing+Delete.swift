@@ -20,7 +20,6 @@ extension WriteRequest {
     return .commit(PendingCommit(transaction, then: .respond { _ in deletedResponse }))
   }
 
-  /// Checks the request's preconditions (meta/v1 Preconditions).
   func checkPreconditions(_ request: DeleteRequest, _ current: StoredObject) throws(APIStatus) {
     if let uid = request.uid, uid != current.meta.uid {
       throw conflictError(
@@ -45,7 +44,6 @@ extension WriteRequest {
       APIStatus.Details(name: target.name, group: kind.group, kind: kind.name))
   }
 
-  /// Returns whether the response to a deletion is the object, and not a Status.
   private static func respondsWithObject(_ kind: Kind) -> Bool {
     [
       "csidrivers", "csinodes", "persistentvolumeclaims", "persistentvolumes", "pods",

@@ -41,8 +41,7 @@ extension WriteRequest {
     return aspect.clientView(object, target)
   }
 
-  /// Normalizes the patched value to an object of its kind. Throws 422 if the patch made it
-  /// invalid.
+  /// Throws 422 if the patch made the object invalid.
   private func normalized(
     _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectAspect, _ options: WriteOptions,
     _ exchange: inout RequestState

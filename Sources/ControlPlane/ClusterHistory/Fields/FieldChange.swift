@@ -37,8 +37,8 @@ public struct FieldChange: Hashable, Sendable {
     return changes
   }
 
-  /// Returns the change as JSON. A Secret's values are hidden, except its type and labels, because
-  /// tools also copy its data into annotations.
+  /// A Secret's values are hidden, except its type and labels, because tools also copy its data
+  /// into annotations.
   public func json(of kind: Kind) -> JSONValue {
     let isHidden = kind == .secret && path != "type" && !path.hasPrefix(bytes: "metadata.labels")
     var json = JSONObject()

@@ -84,7 +84,7 @@ struct HistoryIndex {
 
   // MARK: - Writing
 
-  /// Adds a record. After one that is older than the last, call `sort` before reading.
+  /// After a record that is older than the last, call `sort` before reading.
   mutating func append(_ record: HistoryRecord, at location: Location, digest: HistoryDigest? = nil)
   {
     let entry = Entry(

@@ -21,8 +21,8 @@ struct HistoryLog {
   private var unsynced: Set<UInt32> = []
   private var lastNumber: UInt32 = 0
 
-  /// Opens the log. Files of another store, or with an unreadable manifest, are moved to a
-  /// subdirectory, which is passed to `onArchive`.
+  /// Files of another store, or with an unreadable manifest, are moved to a subdirectory, which is
+  /// passed to `onArchive`.
   init(
     on disk: any Disk, key: any EncryptionKey, storeRevision: Int64, segmentBytes: Int,
     onArchive: (FilePath) -> Void

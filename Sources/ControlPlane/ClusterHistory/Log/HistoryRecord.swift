@@ -51,7 +51,7 @@ struct HistoryRecord: Equatable, Sendable {
     buffer.patch(littleEndian: buffer.checksum(of: content), at: start + 4)
   }
 
-  /// Reads the next record. Returns nil if it is incomplete or corrupted.
+  /// Returns nil if the record is incomplete or corrupted.
   static func read(from reader: inout ByteReader) -> HistoryRecord? {
     do {
       let length = try reader.readInteger(littleEndian: UInt32.self)

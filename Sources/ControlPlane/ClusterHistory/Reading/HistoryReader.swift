@@ -48,8 +48,7 @@ final class HistoryReader {
     }
   }
 
-  /// Resolves a resource name to a kind. A kind whose CRD was deleted can be named as
-  /// `PLURAL.GROUP`.
+  /// A kind whose CRD was deleted can be named as `PLURAL.GROUP`.
   private static func kind(named text: String, _ request: HistoryRequest, _ index: HistoryIndex)
     throws -> Kind
   {
@@ -89,8 +88,7 @@ final class HistoryReader {
     return key
   }
 
-  /// Whether the request selects the entry's object. Selecting a namespace also selects its
-  /// Namespace object.
+  /// Selecting a namespace also selects its Namespace object.
   func isSelected(_ entry: Entry) -> Bool {
     guard let key = key(of: entry) else { return false }
     if let named { return key == named }
@@ -130,8 +128,7 @@ final class HistoryReader {
     AccessAttributes(verb, key.kind, in: key.scope, name: key.name)
   }
 
-  /// Returns the key of the object to purge. Purging requires its own RBAC verb, because it hides
-  /// what a user did.
+  /// Purging requires its own RBAC verb, because it hides what a user did.
   func keyToPurge() throws -> Bytes {
     let (key, last) = try namedObject()
     try request.requirePermission(AccessAttributes("purge", key.kind, in: nil, name: key.name))
@@ -207,7 +204,7 @@ final class HistoryReader {
     return json
   }
 
-  /// Adds when and by whom a change was made. The user is empty if it is unknown.
+  /// The user is empty if it is unknown.
   func addAttribution(_ json: inout JSONObject, to entry: Entry) {
     let origin = index.origin(of: entry)
     json["revision"] = .number(entry.revision)

@@ -39,7 +39,7 @@ enum DeclaredContent {
     managedMarks[collection].map(value.contains) ?? false
   }
 
-  /// Returns the object in a stored value. It is empty if the value is not a JSON object.
+  /// The object is empty if the value is not a JSON object.
   static func object(in value: Bytes) -> JSONObject {
     (try? JSONValue(parsing: value).object) ?? JSONObject()
   }

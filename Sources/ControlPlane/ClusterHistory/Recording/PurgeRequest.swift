@@ -4,7 +4,6 @@ import EtcdAPI
 /// A request to erase an object's earlier versions. It stays in the store, so that a stopped API
 /// server erases them when it starts.
 struct PurgeRequest: Sendable {
-  /// The object's key.
   let key: Bytes
   let revision: Int64
   /// Text for messages that states who purged the history, and when.

@@ -25,7 +25,6 @@ struct UndoTag {
       isUnfinished: text.hasSuffix(bytes: "+"))
   }
 
-  /// Returns a client's name as users see it.
   static func displayName(_ client: Bytes) -> String {
     parse(client).map { "\(prefix)\($0.id)" } ?? client.text
   }

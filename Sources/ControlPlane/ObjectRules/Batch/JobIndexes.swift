@@ -39,8 +39,7 @@ public struct JobIndexes: Equatable, Sendable {
 
   public var count: Int64 { ranges.reduce(0) { $0 + Int64($1.count) } }
 
-  /// The text form. As in Kubernetes, only three or more consecutive indexes are written as a
-  /// range.
+  /// As in Kubernetes, only three or more consecutive indexes are written as a range.
   public var text: String {
     ranges.map { range in
       let (first, last) = (range.lowerBound, range.upperBound - 1)

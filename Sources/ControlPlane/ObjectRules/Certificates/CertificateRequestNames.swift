@@ -5,7 +5,6 @@ public import Base
 /// A certificate is built only from these values and the request's key. So no name can reach a
 /// certificate without validation.
 public struct CertificateRequestNames: Hashable, Sendable {
-  /// One part of the subject.
   public struct Attribute: Hashable, Sendable {
     /// The last number of its object identifier below 2.5.4 (X.520): 3 for CN, 10 for O.
     public let number: UInt8

@@ -34,7 +34,6 @@ public struct SigningRequest: Sendable {
   public var signer: Signer? { Signer(rawValue: signerName) }
   public var usages: [String] { spec.usages }
 
-  /// Parses `spec.request`. Returns nil if it is malformed.
   public func requestedNames() -> CertificateRequestNames? {
     Base64.decode(spec.request).flatMap(CertificateRequestNames.init(pem:))
   }

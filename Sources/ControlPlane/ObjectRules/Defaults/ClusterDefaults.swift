@@ -4,7 +4,7 @@ import Objects
 
 /// Defaults that depend on other fields, for the kinds without their own defaults type.
 enum ClusterDefaults {
-  /// Merges `stringData` into `data`. `stringData` is write-only.
+  /// `stringData` is write-only.
   static func applyToSecret(_ secret: inout CoreV1.Secret) {
     ConstantDefaults.secret.apply(to: &secret.json)
     guard secret.json.contains("stringData") else { return }

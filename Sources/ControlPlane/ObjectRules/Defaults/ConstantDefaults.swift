@@ -1,6 +1,5 @@
 /// The constant defaults. `PodDefaults` has those that depend on other fields.
 enum ConstantDefaults {
-  /// The defaults of a PodSpec, in pods and in templates.
   static let podSpec = DefaultsTree(
     """
     restartPolicy = "Always"
@@ -77,7 +76,6 @@ enum ConstantDefaults {
     spec.progressDeadlineSeconds = 600
     """)
 
-  /// The defaults of a Deployment whose strategy is RollingUpdate.
   static let rollingUpdate = DefaultsTree(
     """
     rollingUpdate = {}

@@ -17,7 +17,7 @@ enum Quantities {
     return isChanged
   }
 
-  /// Canonicalizes one quantity. Returns whether it changed.
+  /// Returns whether it changed.
   static func canonicalize(_ name: String, of parent: inout JSONObject) -> Bool {
     guard let value = parent[name], let quantity = Quantity(json: value),
       value.string != quantity.description

@@ -116,7 +116,6 @@ extension BuiltInAdmission {
 
 /// Admission of claim expansion (plugin PersistentVolumeClaimResize).
 public enum ClaimResizeAdmission {
-  /// Returns why a claim may not be expanded, or nil if it may be or its size does not increase.
   public static func rejectionReason(
     _ claim: JSONObject, replacing old: JSONObject, in view: ClusterView
   ) -> String? {

@@ -216,7 +216,6 @@ extension Defaults {
       name: "policies", value: [["type": "Percent", "value": 100, "periodSeconds": 15]]),
   ])
 
-  /// Fills in the missing fields of the scaling rules for one direction.
   private static func defaultScalingRules(
     _ field: String, of behavior: inout JSONObject, _ defaults: JSONObject
   ) -> Bool {
@@ -239,7 +238,6 @@ extension BuiltInAdmission {
     return nil
   }
 
-  /// Increments the template generation if the template has changed.
   static func admitDaemonSetUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let number = old.metadata.annotations[templateGeneration].flatMap { Int64($0) } ?? 1
     let isChanged = AppsV1.DaemonSet(object).spec.template != AppsV1.DaemonSet(old).spec.template

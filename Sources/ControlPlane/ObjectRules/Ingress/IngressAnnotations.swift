@@ -76,7 +76,6 @@ public struct IngressAnnotations {
     }
   }
 
-  /// The reason why the Ingress must not be served, if there is one.
   public var rejectionReason: String? {
     if nginx.isCanary {
       return "canary Ingresses are not supported; use the weights of an HTTPRoute"

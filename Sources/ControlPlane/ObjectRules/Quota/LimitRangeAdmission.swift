@@ -15,7 +15,6 @@ public enum LimitRangeAdmission {
 
   // MARK: - Defaults
 
-  /// Sets the default requests and limits on each container of a new pod.
   static func applyDefaults(_ pod: inout CoreV1.Pod, in view: ClusterView) {
     let limits = limitItems(of: "Container", in: pod.metadata.namespace, view)
     guard !limits.isEmpty else { return }

@@ -31,12 +31,10 @@ struct Quota {
     view.objects(.resourceQuota, in: namespace).map(Quota.init)
   }
 
-  /// Returns the limited resources that objects of a kind can use.
   func limitedResources(of kind: Kind) -> [String] {
     hard.names.filter { QuotaUsage.canUse(kind, $0) }
   }
 
-  /// Whether the status already has the spec's limits and this usage.
   func isStatusCurrent(_ used: ResourceSums) -> Bool { enforced == hard && self.used == used }
 
   /// Whether the quota applies to the object: it limits a resource that the object can use, and all
@@ -80,7 +78,6 @@ struct Quota {
     return names.compactMap(\.self).filter { !$0.isEmpty }
   }
 
-  /// Whether the affinity refers to pods in other namespaces.
   private static func hasCrossNamespaceAffinity(_ affinity: CoreV1.Affinity?) -> Bool {
     // Affinity and anti-affinity have the same fields.
     [affinity?.podAffinity?.value, affinity?.podAntiAffinity?.value].contains { value in
@@ -111,14 +108,12 @@ struct Quota {
 
   // MARK: - Counting
 
-  /// Returns the kinds that can use any of these resources.
   static func kinds(limitedBy names: [String], among kinds: [Kind] = Kind.all) -> [Kind] {
     kinds.filter { kind in
       QuotaUsage.isCounted(kind) && names.contains { QuotaUsage.canUse(kind, $0) }
     }
   }
 
-  /// Returns the quota usage of the view's objects of one kind.
   func usage(of kind: Kind, in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
     let names = Set(limitedResources(of: kind))

@@ -20,7 +20,6 @@ public enum QuotaStatusCalculator {
     return json
   }
 
-  /// Whether objects of the kind can use a resource that the quota limits.
   public static func appliesToKind(_ quota: StoredObject, _ kind: Kind) -> Bool {
     !Quota(quota).limitedResources(of: kind).isEmpty
   }

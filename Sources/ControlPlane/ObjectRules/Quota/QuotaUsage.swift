@@ -14,7 +14,7 @@ enum QuotaUsage {
     kind.group.isEmpty ? "count/\(kind.plural)" : "count/\(kind.plural).\(kind.group)"
   }
 
-  /// Whether quotas count this kind. Events are not counted, because they expire.
+  /// Events are not counted, because they expire.
   static func isCounted(_ kind: Kind) -> Bool { kind.isNamespaced && kind != .event }
 
   static func usage(_ object: JSONObject, _ kind: Kind) -> ResourceSums {
@@ -32,7 +32,7 @@ enum QuotaUsage {
     return sums
   }
 
-  /// Adds a pod's usage. A terminated pod counts only as an object.
+  /// A terminated pod counts only as an object.
   private static func addPod(_ pod: CoreV1.Pod, to sums: inout ResourceSums) {
     let phase = pod.status.phase
     guard phase != "Succeeded", phase != "Failed" else { return }
@@ -101,7 +101,6 @@ enum QuotaUsage {
     "requests.ephemeral-storage", "limits.cpu", "limits.memory", "limits.ephemeral-storage",
   ]
 
-  /// Whether objects of the kind can use this quota resource.
   static func canUse(_ kind: Kind, _ name: String) -> Bool {
     if name == countResourceName(of: kind) { return true }
     switch kind {

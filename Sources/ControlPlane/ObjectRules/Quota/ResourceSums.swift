@@ -42,7 +42,6 @@ struct ResourceSums: Equatable, Sendable {
     }
   }
 
-  /// Sets each amount to the larger of the two.
   mutating func formMaximum(to other: ResourceSums) {
     for name in other.names {
       guard let amount = other[name] else { continue }

@@ -4,7 +4,6 @@ import Base
 public struct AddressLiteral: Sendable {
   /// 4 or 16 bytes. An IPv4-mapped IPv6 address (`::ffff:10.9.8.7`) counts as IPv4, as in Go.
   public let bytes: [UInt8]
-  /// Whether it was written as an IPv4-mapped IPv6 address.
   let isMapped: Bool
 
   private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
@@ -161,7 +160,6 @@ extension AddressLiteral: Equatable {
 public struct CIDRLiteral: Sendable {
   /// The address as written, including any bits after the prefix.
   public let base: AddressLiteral
-  /// The prefix length in bits.
   public let length: Int
   let hasLeadingZeros: Bool
 

@@ -33,10 +33,8 @@ enum ResourceNames {
     !isQualified(name) || name.contains("kubernetes.io/")
   }
 
-  /// Whether a node's capacity of the resource may be overcommitted.
   static func mayOvercommit(_ name: String) -> Bool { isNative(name) && !isHugePages(name) }
 
-  /// Whether the resource's quantities must be integers.
   static func isInteger(_ name: String) -> Bool {
     !isNative(name) || name == "pods"
   }

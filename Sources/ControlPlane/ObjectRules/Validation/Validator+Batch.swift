@@ -150,7 +150,7 @@ extension Validator {
       "field is immutable")
   }
 
-  /// Validates a Job's status. A finished Job must have its timestamps and the matching conditions.
+  /// A finished Job must have its timestamps and the matching conditions.
   mutating func validateJobStatus(_ status: JSONObject) {
     for field in ["active", "succeeded", "failed", "ready", "terminating"] {
       validateNonnegative(field, of: status)

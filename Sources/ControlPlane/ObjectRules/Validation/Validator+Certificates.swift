@@ -62,7 +62,7 @@ extension Validator {
     report(.invalid, "spec", value: "…", "field is immutable")
   }
 
-  /// Validates the status. A decision or a certificate cannot be removed once it is set.
+  /// A decision or a certificate cannot be removed once it is set.
   mutating func validateSigningRequestStatus(_ json: JSONObject) {
     let status = CertificatesV1.CertificateSigningRequestStatus(json)
     var seen: Set<String> = []

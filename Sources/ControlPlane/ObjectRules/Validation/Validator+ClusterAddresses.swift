@@ -82,7 +82,6 @@ public struct ServiceSpecFields {
 
   public var type: String { fields.type }
   public var ports: [JSONValue] { json["ports"]?.array ?? [] }
-  /// The addresses in `clusterIPs`.
   public var addresses: [String] { fields.clusterIPs }
   public var families: [String] { fields.ipFamilies }
 
@@ -104,7 +103,6 @@ public struct ServiceSpecFields {
 }
 
 extension String {
-  /// The string without leading and trailing spaces.
   var trimmingSpaces: String {
     guard let first = firstIndex(where: { $0 != " " }),
       let last = lastIndex(where: { $0 != " " })

@@ -24,8 +24,7 @@ extension Validator {
     }
   }
 
-  /// Checks that the selector matches the template's labels. An invalid selector is reported
-  /// separately.
+  /// An invalid selector is reported separately.
   mutating func validateTemplateMatch(
     _ template: CoreV1.PodTemplateSpec, _ selector: MetaV1.LabelSelector?
   ) {
@@ -73,7 +72,6 @@ extension Validator {
     }
   }
 
-  /// Rejects a percentage above 100.
   mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(

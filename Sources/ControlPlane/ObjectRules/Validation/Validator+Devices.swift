@@ -16,7 +16,7 @@ struct PodVolumeNames {
     for volume in spec.volumes { _ = insert(volume) }
   }
 
-  /// Adds a volume. Returns false if its name is a duplicate.
+  /// Returns false if the volume's name is a duplicate.
   mutating func insert(_ volume: CoreV1.Volume) -> Bool {
     if volume.persistentVolumeClaim != nil || volume.ephemeral != nil {
       devices.insert(volume.name)

@@ -200,7 +200,6 @@ extension Validator {
 
   // MARK: - Updates
 
-  /// A Job's policies are immutable.
   mutating func validateJobPoliciesUpdate(_ spec: BatchV1.JobSpec, replacing old: BatchV1.JobSpec) {
     let types = [
       ("podFailurePolicy", "batch.PodFailurePolicy"), ("backoffLimitPerIndex", ""),

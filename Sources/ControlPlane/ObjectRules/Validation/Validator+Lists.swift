@@ -25,7 +25,6 @@ extension Validator {
     }
   }
 
-  /// Requires a name that `syntax` accepts.
   mutating func requireName(_ field: String, _ name: String, _ syntax: (String) -> [String]) {
     if name.isEmpty { required(field) } else { invalid(field, name, syntax(name)) }
   }

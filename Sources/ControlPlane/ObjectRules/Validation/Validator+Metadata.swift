@@ -32,7 +32,7 @@ extension Validator {
     }
   }
 
-  /// Validates a map of labels. Errors have the path of the map, not of the entry.
+  /// Errors have the path of the map, not of the entry.
   mutating func validateLabels(_ field: String, _ labels: StringMap) {
     for member in labels.json.members {
       invalid(field, member.name, NameSyntax.validateQualifiedName(member.name))
@@ -55,7 +55,7 @@ extension Validator {
     }
   }
 
-  /// Validates the owner references. Errors have the path of the list, not of the element.
+  /// Errors have the path of the list, not of the element.
   private mutating func validateOwners(of meta: MetaV1.ObjectMeta) {
     let owners = meta.ownerReferences
     within("ownerReferences") { validator in

@@ -146,7 +146,7 @@ extension Validator {
     }
   }
 
-  /// Validates `resizePolicy`. Kubernetes reports the path of the list, not of the element.
+  /// Kubernetes reports the path of the list, not of the element.
   mutating func validateResizePolicy(of container: CoreV1.Container) {
     var names: Set<String> = []
     for (position, policy) in container.resizePolicy.enumerated() {

@@ -7,7 +7,6 @@ extension Validator {
   private static let restartPolicies = ["Always", "OnFailure", "Never"]
   private static let dnsPolicies = ["ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"]
 
-  /// `isTemplate` is true for the spec of a pod template.
   mutating func validatePodSpec(_ spec: CoreV1.PodSpec, isTemplate: Bool) {
     let volumes = validateVolumes(of: spec)
     validateContainers(of: spec, volumes: volumes)
@@ -143,7 +142,6 @@ extension Validator {
     }
   }
 
-  /// Validates a map of resource names to non-negative quantities.
   mutating func validateQuantities(_ field: String, of parent: JSONObject) {
     guard case .object(let amounts)? = parent[field] else { return }
     within(field) { validator in
@@ -229,7 +227,6 @@ extension Validator {
 }
 
 extension CoreV1.PodSpec {
-  /// The containers and the init containers, each with the name of its field.
   var containerLists: [(field: String, containers: [CoreV1.Container])] {
     [("containers", containers), ("initContainers", initContainers)]
   }

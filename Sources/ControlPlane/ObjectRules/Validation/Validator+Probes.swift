@@ -61,7 +61,6 @@ extension Validator {
 
   private static let handlers = ["exec", "httpGet", "tcpSocket", "grpc", "sleep"]
 
-  /// Requires exactly one handler type.
   private mutating func validateHandler(_ handler: JSONObject) {
     var count = 0
     for field in Self.handlers {

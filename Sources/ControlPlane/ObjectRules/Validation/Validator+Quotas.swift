@@ -31,7 +31,7 @@ extension Validator {
     }
   }
 
-  /// Validates a resource name. Kubernetes prints these names without quotes in errors.
+  /// Kubernetes prints resource names without quotes in errors.
   private mutating func validateResourceName(
     _ name: String, _ category: String, _ isAllowed: (String) -> Bool, _ detail: String
   ) {

@@ -81,7 +81,6 @@ extension Validator {
     }
   }
 
-  /// Validates the resource overhead of a pod's runtime.
   mutating func validateOverhead(_ field: String, of parent: JSONObject) {
     validateQuantities(field, of: parent)
     for member in parent[field]?.object?.members ?? [] {
@@ -89,7 +88,7 @@ extension Validator {
     }
   }
 
-  /// Checks the name of a container's resource. Kubernetes prints these names without quotes.
+  /// Kubernetes prints resource names without quotes.
   mutating func validateContainerResource(_ name: String) {
     for message in NameSyntax.validateQualifiedName(name) {
       report(.invalid, value: name, message)

@@ -74,7 +74,7 @@ extension Validator {
     }
   }
 
-  /// Validates a port number or name. A missing port counts as 0.
+  /// A missing port counts as 0.
   mutating func validatePortNumberOrName(_ field: String, _ port: IntOrString?) {
     switch port ?? .int(0) {
     case .int(let number): validatePortNumber(field, Int64(number))

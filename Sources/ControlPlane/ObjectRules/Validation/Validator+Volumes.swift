@@ -44,7 +44,7 @@ extension Validator {
     if count == 0 { required(nil, "must specify a volume type") }
   }
 
-  /// Validates one volume source. The current path must be its field.
+  /// The current path must be the source's field.
   mutating func validateVolumeSource(_ field: String, _ source: JSONObject) {
     switch field {
     case "emptyDir":

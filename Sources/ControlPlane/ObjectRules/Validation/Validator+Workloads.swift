@@ -53,7 +53,6 @@ extension Validator {
     }
   }
 
-  /// The template's labels must match the owner's selector.
   mutating func validateTemplateLabels(
     _ meta: MetaV1.ObjectMeta, selectedBy selector: LabelSelector
   ) {

@@ -79,7 +79,7 @@ struct Validator {
     pop()
   }
 
-  /// Runs `body` for each element of a list. An element that is not an object counts as empty.
+  /// An element that is not an object counts as empty.
   mutating func forEach(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject, Int) -> Void
   ) {
@@ -93,7 +93,6 @@ struct Validator {
     pop()
   }
 
-  /// Runs `body` for each string in a list.
   mutating func forEachString(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, String) -> Void
   ) {
@@ -192,7 +191,6 @@ struct Validator {
 
   // MARK: - Common checks
 
-  /// If the field is present, requires one of the supported values.
   mutating func validateOneOf(_ supported: [String], _ field: String, _ text: String?) {
     if let text, !supported.contains(text) { unsupported(field, text, supported) }
   }

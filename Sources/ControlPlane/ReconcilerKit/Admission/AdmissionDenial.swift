@@ -11,7 +11,7 @@ public struct AdmissionDenial: Error, Hashable, Sendable {
   /// A meta/v1 StatusDetails.
   public let details: JSONObject?
 
-  /// Parses a meta/v1 Status. A code that is not an error code becomes 400.
+  /// A code that is not an error code becomes 400.
   public init(status: JSONValue) {
     let code = status["code"]?.int64 ?? 0
     self.code = (400...599).contains(code) ? Int(code) : 400

@@ -21,7 +21,6 @@ public struct AdmissionRules: Sendable {
 
   public var isEmpty: Bool { !mutates && validating.isEmpty && validatingPolicies.bound.isEmpty }
 
-  /// Whether any webhook or policy can change objects.
   public var mutates: Bool { !mutating.isEmpty || !mutatingPolicies.bound.isEmpty }
 
   public static func isConfiguration(_ kind: Kind) -> Bool {

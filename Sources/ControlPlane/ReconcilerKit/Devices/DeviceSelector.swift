@@ -7,7 +7,6 @@ public import Objects
 public struct DeviceSelector: Sendable {
   private let expression: CELExpression
 
-  /// The reason why a selector cannot be compiled or evaluated.
   public struct Failure: Error {
     public let text: String
   }

@@ -8,12 +8,10 @@ public enum ObjectGroup: Hashable, Sendable {
   case users(ofClaim: ObjectKey)
   /// The ResourceClaims that are reserved for a pod with this name.
   case reservedClaims(pod: ObjectKey)
-  /// The ResourceClaims that have a device of this pool.
   case allocatedClaims(driver: String, pool: String)
   /// The ResourceSlices of this node. An empty name selects the slices that belong to no single
   /// node.
   case slices(node: String)
-  /// The ResourceSlices of this pool.
   case pool(driver: String, name: String)
   /// The volumes whose `claimRef` has the claim's name, regardless of the uid.
   case volumes(referencing: ObjectKey)
@@ -23,11 +21,9 @@ public enum ObjectGroup: Hashable, Sendable {
   case claims(referencing: String)
   /// The PersistentVolumes that refer to this CSI volume, and the nodes' desired state for it.
   case csiVolume(CSIVolumeID)
-  /// The VolumeAttachments of the PersistentVolume with this name.
   case attachments(ofVolume: String)
   /// The Services that have this cluster IP, in canonical form.
   case servicesWithAddress(String)
-  /// The Services that use this node port.
   case servicesWithNodePort(Int64)
   /// The Services that have a cluster IP in non-canonical form, such as `010.96.0.7`.
   case servicesWithNonCanonicalAddresses
@@ -45,12 +41,10 @@ public enum ObjectGroup: Hashable, Sendable {
   case tokenSecrets(account: ObjectKey)
   /// The grants of all nodes for objects of a namespace.
   case grants(namespace: String)
-  /// The status reports of all node proxies.
   case proxyReports
   /// The reports of the node agents that do not enforce NetworkPolicies.
   case reportsWithoutPolicies
 
-  /// The claims without a `volumeName`.
   public static let unboundClaims = ObjectGroup.claims(referencing: "")
 
   static func groups(of object: StoredObject) -> [ObjectGroup] {
@@ -171,15 +165,12 @@ public enum ObjectGroup: Hashable, Sendable {
 }
 
 extension StoredObject {
-  /// Whether a node's report states that its agent enforces NetworkPolicies.
   public var enforcesNetworkPolicies: Bool { json["isolation"]?["networkPolicies"] == true }
 
-  /// The CSI volume that a node's desired volume state refers to.
   public var desiredCSIVolume: CSIVolumeID? {
     json["volume"]?.string.flatMap(CSIVolumeID.init(uniqueName:))
   }
 
-  /// The ResourceClaims and ResourceClaimTemplates that a pod refers to.
   public var resourceClaimKeys: [ObjectKey] {
     (pod?.resourceClaims ?? []).flatMap { entry in
       [(Kind.resourceClaim, entry.claim), (.resourceClaimTemplate, entry.template)].compactMap {
@@ -207,7 +198,7 @@ extension ObjectKey {
     self = key
   }
 
-  /// Parses a reference to a claim. Returns nil if the name is invalid.
+  /// Returns nil if the name is invalid.
   public init?(claim reference: CoreV1.ObjectReference) {
     guard
       let key = PodConfigSources.key(

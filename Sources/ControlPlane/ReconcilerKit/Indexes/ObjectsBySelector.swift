@@ -52,7 +52,7 @@ struct ObjectsBySelector: Sendable {
 }
 
 extension StoredObject {
-  /// The selector in `spec.selector`. An invalid one selects nothing.
+  /// An invalid selector selects nothing.
   public var selector: LabelSelector {
     let json = json["spec"]?["selector"]
     guard objectKey?.kind == .service || objectKey?.kind == .replicationController else {

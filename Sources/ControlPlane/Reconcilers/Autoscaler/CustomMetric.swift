@@ -12,7 +12,6 @@ struct CustomMetric {
   private let identifier: AutoscalingV2.MetricIdentifier
   private let source: Result<MetricSource, MetricSource.Failure>
 
-  /// Returns nil for a metric of another type.
   init?(_ spec: AutoscalingV2.MetricSpec, of scaled: UsageRequest, in view: ClusterView) {
     let metricTarget: AutoscalingV2.MetricTarget
     if spec.type == "Pods", let pods = spec.pods {

@@ -12,7 +12,6 @@ public struct CertificateSigners: Sendable {
   /// Returns the certificate as PEM.
   public typealias Sign = @Sendable (CertificateTemplate) -> Result<Bytes, SigningError>
 
-  /// The contents of a certificate to issue.
   public struct CertificateTemplate: Hashable, Sendable {
     public let names: CertificateRequestNames
     /// The key usages as spelled in the request, such as `client auth` or `digital signature`.

@@ -27,6 +27,5 @@ extension SigningRequest {
     return stored
   }
 
-  /// Whether the request has no certificate yet, and is neither denied nor failed.
   var isPending: Bool { certificate.isEmpty && self[.denied] == nil && self[.failed] == nil }
 }

@@ -65,6 +65,5 @@ struct ControllerRevision {
 }
 
 extension StoredObject {
-  /// The label of the revision that a pod was created from, or empty if it has none.
   var revisionLabel: String { meta.labels[ControllerRevision.podLabel] ?? "" }
 }

@@ -115,7 +115,7 @@ struct DaemonRollout {
     }
   }
 
-  /// Deletes outdated pods. Unavailable ones are deleted regardless of the budget.
+  /// Unavailable pods are deleted regardless of the budget.
   private mutating func deleteOutdatedPods(maxUnavailable: Int) {
     let unavailable = podsByNode.nodes.count {
       $0.eligibility != .ineligible && !$0.pods.contains(where: \.isHealthy)
@@ -127,7 +127,7 @@ struct DaemonRollout {
     }
   }
 
-  /// Creates surge pods. Unavailable pods get a replacement regardless of the budget.
+  /// Unavailable pods get a replacement regardless of the budget.
   private mutating func createSurgePods(maxSurge: Int) {
     let outdated = outdated.filter { $0.site.eligibility == .eligible }
     let urgent = outdated.filter { !$0.pod.isAvailable }

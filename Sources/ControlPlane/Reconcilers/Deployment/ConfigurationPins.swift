@@ -67,7 +67,6 @@ struct ConfigurationPins: Equatable {
     return sources
   }
 
-  /// Returns the template with each source replaced by its pinned copy.
   static func substitutingPinnedCopies(_ template: CoreV1.PodTemplateSpec) -> CoreV1.PodTemplateSpec
   {
     let copies = ConfigurationPins(of: template).copies

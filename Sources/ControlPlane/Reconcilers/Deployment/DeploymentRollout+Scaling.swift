@@ -32,7 +32,7 @@ extension DeploymentRollout {
       ? scaleProportionally(active, to: spec.replicas > 0 ? spec.podsMax : 0) : []
   }
 
-  /// Scales one set. Scaling up is limited by the available capacity.
+  /// Scaling up is limited by the available capacity.
   private func scaleReplicaSet(_ index: Int, to replicas: Int64) -> Step? {
     let set = sets[index]
     if set.isBeingDeleted { return nil }

@@ -86,7 +86,6 @@ struct DeploymentRollout {
     return max(0, capacity - orphanedPodCount)
   }
 
-  /// The number of active pods whose ReplicaSet has been deleted.
   private var orphanedPodCount: Int64 {
     let count = view.objects(.pod, in: key.namespace, matching: spec.selector).count { pod in
       guard let controller = pod.meta.controller, controller.kind == Kind.replicaSet.name,

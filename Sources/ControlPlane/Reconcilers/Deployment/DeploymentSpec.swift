@@ -42,9 +42,7 @@ struct DeploymentSpec {
       : (0, 0)
   }
 
-  /// The maximum total number of pods across all ReplicaSets.
   var podsMax: Int64 { replicas + maxSurge }
-  /// The minimum number of available pods that a rollout must preserve.
   var availableMin: Int64 { replicas - maxUnavailable }
 
   /// Kubernetes treats the largest 32-bit integer as no limit.

@@ -66,7 +66,6 @@ struct OwnedReplicaSet {
 }
 
 extension OwnedReplicaSet {
-  /// Orders by creation time, then by name.
   static func isOlder(_ left: OwnedReplicaSet, _ right: OwnedReplicaSet) -> Bool {
     let (leftTime, rightTime) = (left.object.meta.creationTime, right.object.meta.creationTime)
     if leftTime == rightTime { return left.name < right.name }
@@ -86,7 +85,6 @@ enum DeploymentAnnotation {
   /// Marks the set that an automatic rollback returns to.
   static let fallback = "keelson.dev/last-complete"
 
-  /// The Deployment annotations that are not copied to its ReplicaSets.
   static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
     RestartOnChangeReconciler.digestsAnnotation, ReplicaOverride.annotation,

@@ -148,7 +148,6 @@ public struct ResourceClaimReconciler: Reconciler {
     return ReconcilePlan([Step([.delete(object, DeleteOptions())])])
   }
 
-  /// Returns whether the pod will never run again.
   private static func willNeverRunAgain(_ pod: StoredObject) -> Bool {
     pod.pod?.isTerminal == true || pod.meta.isBeingDeleted && pod.pod?.node.isEmpty == true
   }

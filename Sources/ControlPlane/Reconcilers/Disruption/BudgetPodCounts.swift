@@ -15,7 +15,6 @@ struct BudgetPodCounts {
     .deployment, .replicaSet, .replicationController, .statefulSet,
   ]
 
-  /// The scale of a pod's controller is not known.
   struct UnknownScaleError: Error {
     let message: String
     /// A view that has not reached this revision may not have received the controller yet.

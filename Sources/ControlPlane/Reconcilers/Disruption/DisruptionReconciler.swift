@@ -17,7 +17,6 @@ public struct DisruptionReconciler: Reconciler {
   /// A pod that is listed as disrupted and is not deleted within this time counts again.
   private static let deletionTimeout = Duration.seconds(120)
 
-  /// Custom workloads are watched if `kinds` includes CRDs.
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
     collections = .collections(

@@ -87,7 +87,6 @@ extension StoredObject {
     return CoreV1.Pod(self).status.conditions["DisruptionTarget"]?.reason == "TerminationByKubelet"
   }
 
-  /// The endpoints that a record under `/network/endpoints/` lists.
   var endpoints: [EndpointsRecord.Endpoint] {
     if case .endpoints(_, _, let record?) = networkRecord { record.endpoints } else { [] }
   }

@@ -11,7 +11,6 @@ struct EndpointSlicePacker {
   /// kube-controller-manager's `--max-endpoints-per-slice`.
   static let endpointsMax = 100
 
-  /// The Service or the Endpoints to which the slices belong.
   struct SliceOwner {
     let object: StoredObject
     let key: ObjectKey

@@ -154,7 +154,6 @@ struct EndpointPort: Hashable {
     }
   }
 
-  /// Returns nil for a port without a number.
   init?(_ port: DiscoveryV1.EndpointPort) {
     guard let number = port.port else { return nil }
     self.init(

@@ -27,7 +27,7 @@ public struct GarbageCollector: Reconciler {
   static let foregroundFinalizer = "foregroundDeletion"
   static let orphanFinalizer = "orphan"
 
-  /// Collects objects of these kinds, except events, which have no owners.
+  /// Events are not collected, because they have no owners.
   public init(kinds: [Kind] = Kind.all) {
     collections = .collections(kinds.filter { $0 != .event })
   }

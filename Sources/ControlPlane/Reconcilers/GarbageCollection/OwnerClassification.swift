@@ -14,7 +14,6 @@ struct OwnerClassification {
   private var waiting: [OwnerReference] = []
   /// Deleted owners, each with a guard that verifies its absence in the store.
   private var dangling: [(reference: OwnerReference, proof: Guard)] = []
-  /// Whether an owner with the referenced uid exists in another namespace.
   private var hasOwnerInOtherNamespace = false
 
   init(of object: StoredObject, _ key: ObjectKey, in view: ClusterView) {

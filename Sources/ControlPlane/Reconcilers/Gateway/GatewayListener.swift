@@ -90,7 +90,6 @@ struct GatewayListener {
     rejection ?? conflict ?? (endpoint?.usesTLS == true && certificate == nil ? unresolved : nil)
   }
 
-  /// Applies a fault that a node reports for the Gateway's record.
   mutating func applyNodeFault(_ fault: IngressFault) {
     let text = fault.message
     if fault.reason == .portUnavailable, text.hasPrefix("port \(port) ") {

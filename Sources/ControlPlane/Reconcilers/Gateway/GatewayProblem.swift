@@ -34,7 +34,6 @@ struct GatewayProblem: Error {
 }
 
 extension Condition {
-  /// Creates a condition that is true unless there is a problem.
   init(_ type: String, unless problem: GatewayProblem?) {
     self.init(
       type, problem == nil ? "True" : "False", problem?.reason ?? type, problem?.message ?? "")

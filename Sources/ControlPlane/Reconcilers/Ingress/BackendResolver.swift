@@ -13,7 +13,7 @@ struct BackendResolver {
 
   init(_ view: ClusterView) { self.view = view }
 
-  /// Returns the backend. Without a scheme, the port's `appProtocol` selects one.
+  /// Without a scheme, the port's `appProtocol` selects one.
   mutating func resolveBackend(
     _ key: ObjectKey, port requestedPort: IntOrString, scheme: IngressRoute.Scheme? = nil
   ) throws(IngressFault) -> IngressRoute.Backend {

@@ -17,7 +17,6 @@ struct JobCompletion {
     var interimCondition: String { self == .complete ? "SuccessCriteriaMet" : "FailureTarget" }
   }
 
-  /// Returns nil for a Job that has not finished.
   init?(_ job: StoredObject) {
     let conditions = BatchV1.Job(job).status.conditions
     guard let result = Result.allCases.first(where: { conditions.isTrue($0.rawValue) }) else {

@@ -42,7 +42,6 @@ struct JobPodCounts {
 
   var successCount: Int64 { spec.indexCount == nil ? succeeded.total : completedIndexes.count }
 
-  /// Returns whether an index has succeeded or permanently failed.
   func isIndexFinished(_ index: Int64) -> Bool {
     completedIndexes.contains(index) || failedIndexes.contains(index)
   }

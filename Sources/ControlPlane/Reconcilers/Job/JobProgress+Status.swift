@@ -19,7 +19,6 @@ extension JobProgress {
     return updateStep(writing: status, event: event)
   }
 
-  /// Returns the step that updates only the pod counts, for a Job that is being deleted.
   func podCountUpdateStep() -> Step? {
     var status = BatchV1.Job(job).status
     countPods(in: &status)

@@ -43,7 +43,6 @@ struct JobSpec {
     restartsInPlace = template.spec.restartPolicy == "OnFailure"
   }
 
-  /// Returns whether `spec.managedBy` assigns the Job and its pods to another controller.
   static func isManagedElsewhere(_ job: StoredObject) -> Bool {
     guard let name = BatchV1.Job(job).spec.managedBy else { return false }
     return name != "kubernetes.io/job-controller"

@@ -80,7 +80,6 @@ struct APIServerEndpoints {
     return steps.compactMap { $0 } + leftovers.map { Step([.delete($0, DeleteOptions())]) }
   }
 
-  /// Returns nil if the object is up to date.
   private func syncObjectStep(
     _ key: ObjectKey, _ label: (name: String, value: String),
     _ content: KeyValuePairs<String, JSONValue>

@@ -18,7 +18,6 @@ struct LoadBalancerService {
   /// The Service condition that reports what serves its address, or why it has none.
   static let conditionType = "LoadBalancerReady"
 
-  /// Returns nil for any other object.
   init?(_ object: StoredObject?) {
     guard let object, object.objectKey?.kind == .service else { return nil }
     (self.object, spec) = (object, CoreV1.Service(object).spec)
@@ -106,7 +105,6 @@ struct BalancerNode: Equatable {
 
   static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
-  /// Returns nil for a Node that is excluded.
   init?(_ node: StoredObject) {
     guard node.meta.labels[Self.exclusionLabel] == nil else { return nil }
     name = node.meta.name

@@ -15,7 +15,6 @@ public struct NamespaceReconciler: Reconciler {
   public let electsLeader = true
   public let collections: [KeyCollection]
 
-  /// The maximum number of objects that one plan deletes.
   static let deletionsPerPlanMax = 500
   /// The namespaces that kube-apiserver creates.
   private static let systemNamespaces = [

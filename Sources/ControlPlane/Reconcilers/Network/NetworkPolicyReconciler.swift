@@ -90,7 +90,6 @@ public struct NetworkPolicyReconciler: Reconciler {
       || !view.unreadableObjects(.networkPolicy).isEmpty
   }
 
-  /// Returns the steps that update these records, in order.
   private static func recordUpdateSteps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
     let arePolicies = keys.contains(where: \.isPolicy)
     let enforcementWarning = arePolicies ? Self.enforcementWarning(in: view) : nil

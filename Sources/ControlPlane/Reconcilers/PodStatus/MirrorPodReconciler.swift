@@ -20,7 +20,6 @@ public struct MirrorPodReconciler: Reconciler {
 
   public init() {}
 
-  /// Returns the uid of the static pod that a pod mirrors; nil for all other pods.
   static func staticPodUID(of pod: StoredObject) -> String? {
     pod.meta.annotations[hashKey].flatMap { $0.hasPrefix(uidPrefix) ? $0 : nil }
   }

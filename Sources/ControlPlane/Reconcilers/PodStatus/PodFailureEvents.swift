@@ -13,7 +13,6 @@ struct PodFailureEvents {
   /// The status with the report merged in.
   let status: CoreV1.PodStatus
 
-  /// The waiting reasons that are not errors.
   private static let normalReasons: Set<String> = [
     "", "ContainerCreating", "PodInitializing", "Stopped",
   ]

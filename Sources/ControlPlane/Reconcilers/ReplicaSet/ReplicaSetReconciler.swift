@@ -108,7 +108,6 @@ public struct ReplicaSetReconciler: WorkloadController {
   /// The condition type apps/v1 ReplicaSetReplicaFailure.
   static let failureCondition = "ReplicaFailure"
 
-  /// Returns the number of active pods on each node, across all ReplicaSets of the same controller.
   private func relatedPodCountsByNode(to set: StoredObject, in view: ClusterView) -> [String: Int] {
     var sets = [set]
     if let controller = set.meta.controller {

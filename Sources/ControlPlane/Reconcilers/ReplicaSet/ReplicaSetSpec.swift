@@ -8,7 +8,6 @@ struct ReplicaSetSpec {
   let selector: LabelSelector
   let template: CoreV1.PodTemplateSpec
 
-  /// Returns nil for an invalid selector.
   init?(_ set: StoredObject) {
     guard let selector = LabelSelector(ofWorkload: set) else { return nil }
     let spec = AppsV1.ReplicaSet(set).spec

@@ -19,7 +19,6 @@ public struct Scheduler: Reconciler {
   public let collections: [KeyCollection]
   let configuration: SchedulerConfiguration
 
-  /// The `schedulerName` of the default profile.
   public static let schedulerName = "default-scheduler"
   /// The annotation on an unschedulable pod that lists the reason for each node, as JSON.
   public static let verdictsAnnotation = "keelson.dev/scheduling-verdicts"

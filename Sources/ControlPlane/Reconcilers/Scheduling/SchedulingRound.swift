@@ -38,7 +38,6 @@ struct SchedulingRound {
     case unschedulable(UnschedulableVerdict)
   }
 
-  /// The state that `undo` restores.
   struct Checkpoint {
     fileprivate let assumedPods: Int
     fileprivate let volumes: VolumeBindingTracker

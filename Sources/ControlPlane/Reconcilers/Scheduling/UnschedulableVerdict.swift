@@ -21,7 +21,6 @@ struct UnschedulableVerdict: Equatable {
   /// The maximum number of nodes listed, to keep the annotation small.
   static let listedMax = 50
 
-  /// The reason why no lower-priority pod is preempted.
   enum PreemptionFailure: String {
     case notEligible = "not eligible due to preemptionPolicy=Never"
     case notHelpful = "evicting lower-priority pods would not help on any node"
@@ -56,7 +55,6 @@ struct UnschedulableVerdict: Equatable {
     return verdict
   }
 
-  /// Returns whether another message has the same reasons, ignoring the counts.
   func hasSameReasons(of other: String) -> Bool {
     func reasonWords(_ text: String) -> [Substring] {
       text.split { " ,.".contains($0) }.filter { !$0.allSatisfy { $0.isNumber || $0 == "/" } }

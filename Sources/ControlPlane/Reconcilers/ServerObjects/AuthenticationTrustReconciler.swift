@@ -44,7 +44,7 @@ public struct AuthenticationTrustReconciler: Reconciler {
     ])
   }
 
-  /// Returns the data with the missing entries added. Entries that others added are preserved.
+  /// Entries that others added are preserved.
   private func addingMissingEntries(_ current: StringMap) -> StringMap {
     var data = current
     Self.add(certificates: info.clientCertificates, to: &data["client-ca-file"])

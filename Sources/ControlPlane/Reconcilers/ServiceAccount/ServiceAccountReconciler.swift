@@ -78,7 +78,6 @@ public struct RootCertificatePublisher: Reconciler {
 
 /// Shared logic for objects that every namespace must have.
 private enum PerNamespaceObject {
-  /// Returns the key of the namespace if it, or the named object in it, has changed.
   static func affectedNamespaceKeys(
     of kind: Kind, named name: String, old: StoredObject?, new: StoredObject?
   ) -> [WorkKey] {

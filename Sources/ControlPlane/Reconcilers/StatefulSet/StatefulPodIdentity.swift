@@ -18,7 +18,7 @@ struct StatefulPodIdentity {
     "\(template.metadata.name)-\(podName)"
   }
 
-  /// Returns the pod for a revision. Its claims replace the template's volumes of the same name.
+  /// The pod's claims replace the template's volumes of the same name.
   func makePod(of revision: ControllerRevision) -> CoreV1.Pod {
     var labels = labels
     labels[ControllerRevision.podLabel] = revision.label

@@ -25,7 +25,6 @@ struct PersistentVolume {
     nodes = spec.nodeAffinity?.required?.nodeSelectorTerms.map(ParsedNodeSelectorTerm.init)
   }
 
-  /// Returns the volumes that are not reserved for any claim.
   static func unreservedVolumes(in view: ClusterView) -> [PersistentVolume] {
     view.members(of: .freeVolumes).compactMap(PersistentVolume.init)
   }
@@ -46,8 +45,7 @@ struct PersistentVolume {
 
   func isReachable(from node: ObjectMeta) -> Bool { nodes?.contains { $0.matches(node) } ?? true }
 
-  /// Whether the volume is reserved for the claim. A reference with another uid belongs to an
-  /// earlier claim of that name.
+  /// A reference with another uid belongs to an earlier claim of that name.
   func isReserved(for claim: VolumeClaim) -> Bool {
     claimKey == claim.key && (claimUID.isEmpty || claimUID == claim.meta.uid)
   }
@@ -57,7 +55,6 @@ struct PersistentVolume {
     claimKey.flatMap { VolumeClaim(view[$0]) }.flatMap { isReserved(for: $0) ? $0 : nil }
   }
 
-  /// Returns guards that the claim is unchanged, or still absent.
   func claimGuards(in view: ClusterView) -> [Guard] {
     claimKey.map { [.unchangedOrAbsent($0, in: view)] } ?? []
   }
@@ -78,7 +75,6 @@ struct PersistentVolume {
 
   // MARK: - Writes
 
-  /// Returns the write that reserves the volume for the claim, or nil if it is already reserved.
   func reserveIntent(for claim: VolumeClaim) -> WriteIntent? {
     guard isFree || claimUID != claim.meta.uid else { return nil }
     var updated = CoreV1.PersistentVolume(object)
@@ -87,7 +83,6 @@ struct PersistentVolume {
     return .update(from: object, to: updated.json)
   }
 
-  /// Returns the write that sets the volume's phase, or nil if it is unchanged.
   func phaseUpdateIntent(to phase: String, message: String? = nil, at now: WallTime) -> WriteIntent?
   {
     guard phase != self.phase else { return nil }

@@ -26,7 +26,7 @@ extension Guard {
 }
 
 extension WriteIntent {
-  /// Removes a finalizer. A terminating object is deleted with its last finalizer.
+  /// A terminating object is deleted with its last finalizer.
   static func removingFinalizer(_ object: StoredObject, named finalizer: String) -> WriteIntent {
     var updated = AnyKind.Object(object)
     updated.metadata.finalizers.removeAll { $0 == finalizer }
@@ -35,7 +35,6 @@ extension WriteIntent {
 }
 
 extension StoredObject {
-  /// Returns the object that an Event is about, if that still exists.
   func involvedObject(in view: ClusterView) -> StoredObject? {
     view.object(uid: CoreV1.Event(self).involvedObject.uid)
   }

@@ -41,7 +41,6 @@ struct VolumeClaim {
   var accessModes: [String] { spec.accessModes }
   var request: Quantity { spec.resources.requests["storage"] ?? .zero }
 
-  /// Whether the claim requests more than its current capacity.
   var needsExpansion: Bool { phase == "Bound" && request > status.capacity["storage"] ?? request }
 
   /// The StorageClass name. Nil selects the default class, and an empty name means no class.

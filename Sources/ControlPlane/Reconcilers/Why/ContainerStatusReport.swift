@@ -47,8 +47,7 @@ struct ContainerStatusReport {
     status.state.terminated ?? status.lastState.terminated
   }
 
-  /// Whether the container is crash-looping. It can be observed in any state, not only in
-  /// CrashLoopBackOff.
+  /// A crash loop can be observed in any state, not only in CrashLoopBackOff.
   private var isCrashLooping: Bool {
     status.state.waiting?.reason == "CrashLoopBackOff"
       || (restarts > 1 && !isReady && exit != nil && pod.pod?.isTerminal == false

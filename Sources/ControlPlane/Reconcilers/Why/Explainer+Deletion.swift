@@ -174,7 +174,6 @@ extension Explainer {
 }
 
 extension StoredObject {
-  /// Returns the kind that a CustomResourceDefinition defines, or nil for any other object.
   func definedKind(in types: APITypes) -> Kind? {
     objectKey?.kind == .customResourceDefinition ? types[definition: meta.name]?.storageKind : nil
   }

@@ -104,7 +104,6 @@ extension Explainer {
       ?? Explanation("the scheduler has not assigned it to a node yet")
   }
 
-  /// Explains a pod that fits on no node.
   private func explainUnschedulable(of pod: StoredObject, _ trial: SchedulingDryRun) -> Explanation
   {
     if let node = pod.nominatedNode,

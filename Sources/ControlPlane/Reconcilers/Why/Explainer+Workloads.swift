@@ -49,7 +49,6 @@ extension Explainer {
       ?? Explanation("\(pod.title) has not been ready for minReadySeconds (\(minReadySeconds)) yet")
   }
 
-  /// Explains why a workload is not creating more pods.
   func explainStall(of workload: StoredObject, pods: [StoredObject], missing: Int64) -> Explanation
   {
     let status = AnyKind.Workload(workload).status

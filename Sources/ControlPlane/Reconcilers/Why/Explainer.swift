@@ -32,7 +32,7 @@ public struct Explainer {
     self.isPartial = isPartial
   }
 
-  /// Returns the objects that an explanation may need. A nil namespace means all namespaces.
+  /// A nil namespace means all namespaces.
   public static func requiredCollections(for object: StoredObject, types: APITypes = APITypes())
     -> [(
       kind: Kind, namespace: String?

@@ -15,7 +15,6 @@ public struct Explanation: Equatable, Sendable {
     (self.chain, self.suggestion) = (chain, suggestion)
   }
 
-  /// Returns the explanation with `effect` prepended as a consequence.
   func prependingEffect(_ effect: String) -> Explanation {
     var longer = self
     longer.chain.insert(effect, at: 0)

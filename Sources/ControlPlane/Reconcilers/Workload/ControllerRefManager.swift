@@ -46,7 +46,6 @@ struct ControllerRefManager {
     }
   }
 
-  /// Returns the objects of a kind in the owner's namespace that the owner controls.
   static func controlledObjects(
     _ kind: Kind, by owner: StoredObject, in view: ClusterView
   ) -> [StoredObject] {

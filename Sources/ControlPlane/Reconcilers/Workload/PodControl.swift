@@ -62,7 +62,6 @@ struct PodControl {
       + ReconcilePlan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
   }
 
-  /// Returns the warning for a pod creation or deletion that the registry rejected.
   func rejectionEvent(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
     PlannedEvent(
       regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
@@ -78,7 +77,6 @@ struct PodControl {
 }
 
 extension ReconcilePlan {
-  /// Returns a plan with up to one burst of independent steps.
   static func limitedToBurst(of steps: [Step]) -> ReconcilePlan {
     ReconcilePlan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }

@@ -56,7 +56,7 @@ public struct AccessAttributes: Equatable, Sendable {
 }
 
 extension AccessAttributes {
-  /// Describes a verb on objects of a kind. A nil namespace means the whole cluster.
+  /// A nil namespace means the whole cluster.
   public init(_ verb: String, _ kind: Kind, in namespace: String?, name: String = "") {
     let resource = AccessAttributes.ResourceAttributes(
       group: kind.group, plural: kind.plural, namespace: namespace ?? "", name: name)

@@ -25,7 +25,6 @@ public struct PolicyRule: Hashable, Sendable {
     self.paths = paths
   }
 
-  /// The rules that allow everything.
   public static let everything = [
     PolicyRule(verbs: ["*"], groups: ["*"], resources: ["*"]),
     PolicyRule(verbs: ["*"], paths: ["*"]),
@@ -39,7 +38,7 @@ public struct PolicyRule: Hashable, Sendable {
     }
   }
 
-  /// The rule as JSON. Empty lists are omitted, except for the verbs.
+  /// Empty lists are omitted, except for the verbs.
   public var json: JSONValue {
     var rule = RBACV1.PolicyRule.empty
     (rule.apiGroups, rule.resources, rule.resourceNames) = (groups, resources, names)

@@ -4,7 +4,6 @@ import ReconcilerKit
 import Schemas
 
 extension AdmissionChain {
-  /// The reason why a binding's params cannot be resolved.
   private struct MissingParamsError: Error {
     let text: String
   }
@@ -35,7 +34,7 @@ extension AdmissionChain {
     if let denial = decisions.denial(of: request) { throw .denied(denial) }
   }
 
-  /// Applies a mutating policy. Returns whether it has changed the object.
+  /// Returns whether the policy has changed the object.
   mutating func mutate(
     by policy: AdmissionPolicy, _ bindings: [PolicyBinding], _ applyDefaults: Edit
   )

@@ -99,7 +99,7 @@ public struct AdmissionChain {
     request.documentKind == nil ? try converted(object, to: objectVersion) : object
   }
 
-  /// Converts the object to another version of its kind. All conversions in admission happen here.
+  /// All conversions in admission happen here.
   func converted(_ object: JSONObject, to version: Kind) throws(Rejection) -> JSONObject {
     guard version.custom?.needsWebhook(from: object["apiVersion"]?.string) == true else {
       return KindVersionConverter.convertForServing(object, as: version)

@@ -4,7 +4,6 @@ import Objects
 public import ReconcilerKit
 
 extension DelegatedStep {
-  /// The result of an API server's admission of a step.
   public enum AdmissionOutcome: Hashable, Sendable {
     /// The writer passes this transaction as `Step.admitted`.
     case admitted(ObjectTransaction)

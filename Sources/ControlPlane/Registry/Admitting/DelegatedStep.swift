@@ -14,7 +14,6 @@ public import Schemas
 /// The API server writes nothing. The write thus stays within the writer's own store permissions,
 /// and a lost response has no side effects.
 public struct DelegatedStep: Hashable, Sendable {
-  /// The API server path to which the body is posted.
   public static let path = "/keelson/v1/admission"
 
   /// The JSON request body. A replaced object is identified by its key and revision.
@@ -67,7 +66,6 @@ public struct DelegatedStep: Hashable, Sendable {
 }
 
 extension DelegatedStep {
-  /// The step as parsed by an API server.
   public struct ReceivedStep {
     public let registry: ObjectRegistry
     public let manager: FieldManager?

@@ -47,7 +47,6 @@ public struct ServiceRanges: Equatable, Sendable {
     networks.first(of: family).map { [$0] + added.filter { $0.family == family } } ?? []
   }
 
-  /// Returns these ranges with those of the cluster's ServiceCIDRs.
   public func includingServiceCIDRs(in view: ClusterView) -> ServiceRanges {
     let listed = view[Self.published].map { NetworkingV1.ServiceCIDR($0).spec.cidrs } ?? []
     var ranges = self

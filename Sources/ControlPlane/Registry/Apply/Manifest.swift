@@ -52,7 +52,6 @@ public struct ManifestProblem: Error, Equatable, Sendable {
       file: source.file, position: source.positions.position(of: path), path: path, text: text)
   }
 
-  /// Returns the problem with a root cause prepended, if there is one.
   func withRootCause(of cause: ManifestText.RootCause?) -> ManifestProblem {
     guard let cause else { return self }
     let consequence = path.isEmpty ? text : "\(path): \(text)"

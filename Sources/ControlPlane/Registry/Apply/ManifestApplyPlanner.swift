@@ -32,7 +32,6 @@ public struct ManifestApplyPlanner: Sendable {
     case appliedByServer = "serverside-applied"
   }
 
-  /// The write that applies one manifest.
   public struct ManifestWrite {
     public let intent: WriteIntent
     /// Has no writes if nothing changes.
@@ -106,7 +105,6 @@ public struct ManifestApplyPlanner: Sendable {
     registry.missingServiceAccount(of: manifest.json, manifest.kind, in: manifest.namespace, view)
   }
 
-  /// Returns the system namespaces that these manifests need and the view lacks.
   public static func missingNamespaces(
     for manifests: [Manifest], in view: ClusterView
   ) -> [String] {
@@ -124,7 +122,6 @@ public struct ManifestApplyPlanner: Sendable {
     ])
   }
 
-  /// Computes the change that applies one manifest to the view.
   public func computeWrite(
     for manifest: Manifest, in view: ClusterView, context: inout PlanContext
   ) throws(ManifestFailure) -> ManifestWrite {

@@ -33,7 +33,7 @@ enum ManifestOrder {
 }
 
 extension ManifestApplyPlanner {
-  /// Returns the manifests in apply order. The sort is stable.
+  /// The sort is stable.
   public static func sortedInApplyOrder(_ manifests: [Manifest]) -> [Manifest] {
     manifests.enumerated()
       .map { (rank: ManifestOrder.rank(of: $0.element.kind), place: $0.offset, $0.element) }

@@ -45,10 +45,8 @@ public struct DisruptionBudget: Sendable {
     return .updateStatus(from: stored, to: updated.json)
   }
 
-  /// The condition `DisruptionAllowed`.
   public var condition: Condition? { status.conditions[Self.conditionType] }
 
-  /// Sets how many pods may be evicted, and the corresponding condition.
   public mutating func setAllowedDisruptions(_ count: Int64, at now: WallTime) {
     setAllowedCountAndCondition(
       count, reason: count > 0 ? "SufficientPods" : "InsufficientPods", message: "", at: now)

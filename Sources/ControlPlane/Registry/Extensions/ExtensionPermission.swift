@@ -63,7 +63,6 @@ public enum ExtensionPermission: Hashable, Sendable {
     }
   }
 
-  /// Returns nil for a name that is not one of Keelson's.
   public init?(of name: String) {
     guard
       let permission = Self.permissions[name]

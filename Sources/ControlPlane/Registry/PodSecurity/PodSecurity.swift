@@ -9,7 +9,6 @@ enum PodSecurity {
   /// The maximum number of existing pods that are checked when a namespace's level changes.
   private static let checkedPodsMax = 3000
 
-  /// The path of the pod template in each kind.
   private static let templatePaths: [String: [String]] = [
     "podtemplates": ["template"], "replicationcontrollers": ["spec", "template"],
     "replicasets": ["spec", "template"], "deployments": ["spec", "template"],
@@ -118,8 +117,7 @@ enum PodSecurity {
     return found
   }
 
-  /// Returns the warnings for a namespace's pods. Pods that violate the same controls share one
-  /// warning.
+  /// Pods that violate the same controls share one warning.
   private static func warnings(
     aboutPodsIn namespace: String, under standard: SecurityStandard, _ view: ClusterView
   ) -> [String] {

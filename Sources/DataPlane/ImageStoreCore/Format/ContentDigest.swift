@@ -12,7 +12,6 @@ public struct ContentDigest: Hashable, Sendable, CustomStringConvertible {
     hex = Hex.encode(hash)
   }
 
-  /// Parses `sha256:<hex>`. Returns nil for any other text.
   public init?(_ text: String) {
     guard let hash = Hex.decode(String(text.dropFirst(Self.prefix.count))), hash.count == 32
     else { return nil }

@@ -25,7 +25,7 @@ extension URL {
 }
 
 extension JSONValue {
-  /// Parses a JSON document. `subject` names the document in error messages.
+  /// `subject` names the document in error messages.
   init(_ bytes: Bytes, as subject: String) throws(ImageError) {
     do {
       try self.init(parsing: bytes)
@@ -34,7 +34,6 @@ extension JSONValue {
     }
   }
 
-  /// Parses JSON, and returns `null` for invalid input.
   init(lenient bytes: Bytes) {
     self = (try? JSONValue(parsing: bytes)) ?? .null
   }

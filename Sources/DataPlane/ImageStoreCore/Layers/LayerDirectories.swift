@@ -11,7 +11,6 @@ public struct LayerDirectories: Equatable, Sendable {
     public var isImplicit = false
     public var isOpaque = false
     public var hasWhiteouts = false
-    /// Extended attributes by name.
     public var attributes: [Bytes: Bytes] = [:]
 
     public init() {}

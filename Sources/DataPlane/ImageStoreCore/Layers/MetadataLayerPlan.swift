@@ -15,7 +15,6 @@ public struct MetadataLayerPlan {
   /// The layers that overlayfs merges for a directory, the highest first.
   private var merged: [TarPath: [Int]]
 
-  /// The result of looking up a path in a layer.
   public enum LookupResult: Equatable, Sendable {
     case nothing
     /// The entry has the directory's path without symbolic links, and no extended attributes.

@@ -7,7 +7,6 @@ public struct PullPlan: Sendable {
   private var failures: [ImageError.EndpointFailure] = []
   private let providerErrors: [String]
 
-  /// One endpoint with one credential.
   public struct EndpointWithCredential: Equatable, Sendable {
     public let name: ImageReference
     public let endpoint: RegistryEndpoint

@@ -52,7 +52,6 @@ public struct RegistryFetch: Sendable {
   private static let redirectsMax = 10
   private static let resumptionsMax = 20
 
-  /// With `isHead`, only the header fields of the resource are requested.
   public init(
     _ resource: Resource, on route: PullPlan.EndpointWithCredential, authorization: String?,
     isHead: Bool = false

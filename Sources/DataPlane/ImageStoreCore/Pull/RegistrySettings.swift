@@ -211,7 +211,7 @@ extension RegistrySettings {
 }
 
 extension RegistrySettings {
-  /// Returns the proxy for a request. The cluster's registry is always reached directly.
+  /// The cluster's registry is always reached directly.
   public func proxy(for url: URL) throws(ImageError) -> HTTPProxy? {
     if [ClusterRegistry.address, ClusterRegistry.name].contains(url.host) { return nil }
     do {

@@ -13,7 +13,6 @@ struct SettingError: JSONReaderError, CustomStringConvertible {
 }
 
 extension Setting {
-  /// Throws if the mapping has any other key.
   func rejectKeysOtherThan(_ known: String...) throws(Failure) {
     guard let key = try keys().first(where: { !known.contains($0) }) else { return }
     let choices = known.joined(separator: ", ")

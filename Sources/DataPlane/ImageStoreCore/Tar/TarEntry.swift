@@ -10,7 +10,6 @@ public struct TarEntry: Hashable, Sendable {
   public var group: UInt32
   /// The modification time, since the Unix epoch.
   public var modified = Duration.zero
-  /// Extended attributes by name.
   public var attributes: [Bytes: Bytes] = [:]
 
   public enum Kind: Hashable, Sendable {

@@ -11,7 +11,6 @@ public struct TarReader: Sendable {
   private var buffer = ByteBuffer()
   /// The number of bytes to skip before the next header.
   private var padding = 0
-  /// The PAX records for the next entry.
   private var records: [Bytes: Bytes] = [:]
   private var recordBytes = 0
   private var sparseMap = SparseFileMap()

@@ -34,7 +34,7 @@ final class APIServerClient {
     recorder.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
-  /// Requests a service account token. `completion` is always called asynchronously.
+  /// `completion` is always called asynchronously.
   func requestToken(
     _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
   ) {
@@ -42,7 +42,7 @@ final class APIServerClient {
       request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
   }
 
-  /// Reads the data of a Secret. `completion` is always called asynchronously.
+  /// `completion` is always called asynchronously.
   func fetchSecretData(
     _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
   ) {

@@ -13,11 +13,10 @@ public struct AgentConfiguration: Sendable {
   public var executable: String
   /// The settings of the kubelet API port. If nil, the node does not serve logs.
   public var agentPort: AgentPortConfiguration?
-  /// The default runtime class, for pods that do not specify one.
   public var runtime = RuntimeClass.process
   /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
-  /// The image directory. Several nodes may share it.
+  /// Several nodes may share this directory.
   public var imageDirectory: String
   /// The path of an optional file with registry mirrors and credentials, in the format of k3s.
   public var registriesFile: String

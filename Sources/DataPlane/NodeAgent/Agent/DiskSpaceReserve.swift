@@ -22,7 +22,6 @@ struct DiskSpaceReserve {
     }
   }
 
-  /// Runs `write`. If the disk is full, releases the reserve and runs it again.
   func retryingIfDiskFull(_ write: () throws(PodDirectoryError) -> Void) throws(PodDirectoryError) {
     do throws(PodDirectoryError) {
       try write()

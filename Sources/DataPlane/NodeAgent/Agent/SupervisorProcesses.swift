@@ -34,8 +34,7 @@ final class SupervisorProcesses {
     Signal.pipe.ignore()
   }
 
-  /// Starts a supervisor. `onExit` is called once, synchronously if the supervisor cannot be
-  /// started.
+  /// `onExit` is called once, synchronously if the supervisor cannot be started.
   func startSupervisor(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
     do throws(Errno) {
       let pid = try ensureTemplateProcess(in: Files.directory(of: pod.path)).startSupervisor(

@@ -23,7 +23,6 @@ final class ClaimPreparer: Sendable {
 
   static func hasClaims(_ pod: PodDirectory) -> Bool { Files.exists(claimsFilePath(of: pod)) }
 
-  /// Prepares the claims, and returns the container's CDI devices.
   func prepareClaims(_ uses: [ContainerClaimUse], for pod: PodDirectory) throws(HostFailure)
     -> [String]
   {

@@ -44,7 +44,6 @@ final class DeviceAllocator: Sendable {
     return edits
   }
 
-  /// Frees the devices of a pod whose containers have been removed.
   static func releaseDevices(_ pod: PodDirectory) throws(HostFailure) {
     try withHostFailure(to: "remove \(allocationsFilePath(of: pod))") { () throws(Errno) in
       _ = try ignoringErrno(.notFound) { () throws(Errno) in

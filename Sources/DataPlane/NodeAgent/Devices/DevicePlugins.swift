@@ -44,7 +44,7 @@ final class DevicePlugins: Sendable {
     client.loop.submit { [watches] in watches.value.watch(plugin, for: resource) }
   }
 
-  /// Returns the plugin with its current devices. Throws if it is not connected.
+  /// Throws if the plugin is not connected.
   func plugin(for resource: String) throws(HostFailure) -> DevicePlugin {
     let plugin: DevicePlugin? = try client.waitSynchronously { [watches] in
       $0(watches.value.plugin(for: resource))

@@ -132,7 +132,7 @@ final class LogRequestHandler {
     if stream.sink == nil { removeStream(id) } else { sendAvailableData(id) }
   }
 
-  /// Sends the response headers. Returns nil if the client has disconnected.
+  /// Returns nil if the client has disconnected.
   private func startResponse(_ request: HTTPRequest, on id: HTTPStreamID) -> (any LogSink)? {
     guard let codec = WebSocketLogCodec(request.fields, sha1: { Digest.hash($0, .sha1) }) else {
       server.sendHead(.ok, ["content-type": "text/plain"], on: id)

@@ -62,7 +62,6 @@ final class PodLogDirectoryManager {
     }
   }
 
-  /// Logs a warning when the file system becomes full.
   func warnIfDiskFull() {
     guard let directory,
       case .success(let space) = Result(catching: { try Files.fileSystemSpace(directory) })

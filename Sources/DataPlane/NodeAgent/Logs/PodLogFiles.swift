@@ -83,7 +83,7 @@ struct PodLogFiles {
     try Files.makeSymbolicLink(link, to: file)
   }
 
-  /// Opens a log file. Recreates the file and its directories if they were deleted.
+  /// Recreates the file and its directories if they were deleted.
   func openLogFile(_ file: String) throws(Errno) -> FileDescriptor {
     try makeDirectories(for: file)
     return try Self.openForAppending(file)

@@ -57,7 +57,7 @@ final class AgentMetrics {
     }
   }
 
-  /// Counts a request to an API server. `status` is nil if there was no response.
+  /// `status` is nil if there was no response.
   func countAPIRequest(method: String, status: Int?) {
     registry.counter(
       "rest_client_requests_total", help: "Number of requests to API servers.",

@@ -17,7 +17,6 @@ final class BridgeNetfilter: Sendable {
   /// Whether pods use a bridge, but the kernel does not have the sysctls.
   var isUnavailable: Bool { isNeeded.withLock { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
 
-  /// Enables the filter if a pod's CNI chain uses the `bridge` plugin.
   func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
     isNeeded.withLock { $0 = true }

@@ -55,7 +55,7 @@ struct CNIPlugins {
     return result
   }
 
-  /// Calls DEL. `result` is nil if ADD never succeeded.
+  /// `result` is nil if ADD never succeeded.
   func runDeleteCommand(_ result: PodNetworkResult?) throws(HostFailure) {
     for plugin in chain.plugins.reversed() {
       do {

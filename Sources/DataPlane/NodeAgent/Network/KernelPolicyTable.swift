@@ -28,7 +28,7 @@ final class KernelPolicyTable {
 
   var mayHaveTable: Bool { Files.exists(markerPath) }
 
-  /// Whether the kernel has the table. The marker file survives a reboot, but the table does not.
+  /// The marker file survives a reboot, but the table does not.
   var hasTable: Bool {
     mayHaveTable && (try? NFTable(name: name, family: family).exists()) != false
   }

@@ -14,8 +14,7 @@ public final class NetworkCheckPods: Sendable {
 
   public static let port: UInt16 = 10_260
   private static let linkNames = ["server", "client"].map { PodLink.namePrefix + "-" + $0 }
-  /// The size of the response's padding. It is larger than a jumbo frame, so that the response
-  /// reveals a wrong MTU.
+  /// Larger than a jumbo frame, so that the response reveals a wrong MTU.
   private static let paddingBytes = 10_000
 
   public static func serverAddress(in range: IPRange) -> IPAddress { range.first }

@@ -15,7 +15,6 @@ import NodeNetworkCore
 ///     keelson-node-…   a `NodeRouting` for each range that the node has used
 ///     last-address     where the search for a free address resumes; `last-address-v6` for IPv6
 final class NodeRouter: Sendable {
-  /// The routing configuration of each IP family.
   private let routings: [NodeRouting]
   /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
   private let pluginRoutings: [NodeRouting]

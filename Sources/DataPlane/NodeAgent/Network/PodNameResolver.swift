@@ -11,8 +11,7 @@ struct PodNameResolver {
   let family: IPFamily
 
   private static let timeout = Duration.seconds(1)
-  /// The size limit for `hosts` and `resolv.conf`. It is needed because the pod can write to both
-  /// files.
+  /// The limit is needed because the pod can write to `hosts` and `resolv.conf`.
   private static let fileBytesMax = 1 << 20
 
   func resolve(_ name: String) throws(Errno) -> NetworkProbe.Response {

@@ -15,7 +15,7 @@ public struct SubprocessResult {
   public static let outputBytesMax = 1 << 20
   private static let errorSummaryLengthMax = 300
 
-  /// Runs the program. After `timeout`, its whole process group is killed.
+  /// After `timeout`, the program's whole process group is killed.
   public init(_ program: ProcessSpecification, input: Bytes, timeout: Duration) throws(HostFailure)
   {
     var streams = try withHostFailure(to: "create pipes") { () throws(Errno) in
@@ -76,7 +76,7 @@ private struct SubprocessPipes: ~Copyable {
     [inputReader.rawValue, output.pipe.writer.rawValue, errors.pipe.writer.rawValue]
   }
 
-  /// Transfers input and output until the child exits. Returns false if the deadline expires first.
+  /// Returns false if the deadline expires first.
   mutating func transferData(untilExitOf child: Process, deadline: Instant) throws(Errno) -> Bool {
     let (streamTag, exitTag): (UInt64, UInt64) = (0, 1)
     let process = try ProcessDescriptor(pid: child.pid)

@@ -71,7 +71,6 @@ public final class TestPod: Sendable {
     _ = try Self.wait(for: .peerClosed, on: socket.rawValue)
   }
 
-  /// Opens a TCP connection from this pod to a temporary listener in `server`.
   public func connect(to server: TestPod, at address: IPAddress) throws(Errno) {
     let listener = try Namespaces.withNamespace(network: server.namespace.procPath) {
       () throws(Errno) in

@@ -9,7 +9,6 @@ struct VethPair {
   private let namespace: String
   private let podInterface: String
 
-  /// Creates the veth pair and brings up the host's end.
   init(_ link: PodLink, families: [IPFamily], mtu: UInt32, namespace: String) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     let peerNamespace = try Files.open(namespace, .read)
@@ -35,8 +34,7 @@ struct VethPair {
     try kernel.sendRequests(gateways + [NetworkLink.linkUpRequest(index: hostIndex)])
   }
 
-  /// Adds a route to the pod for the first address that has no route yet. Returns nil if all are in
-  /// use.
+  /// Returns nil if all addresses are in use.
   func routeFirstFreeAddress(of addresses: some Sequence<IPAddress>) throws(Errno) -> IPAddress? {
     var kernel = try NetlinkSocket(.route)
     for address in addresses {
@@ -67,7 +65,6 @@ struct VethPair {
     return kernel.route(to: address)?.linkIndex == link.index
   }
 
-  /// Changes the MTU of both ends, if the host's end has another one.
   static func setMTU(_ mtu: UInt32, of link: PodLink, namespace: String) throws(Errno) {
     var host = try NetlinkSocket(.route)
     guard let hostSide = try host.link(named: link.name), hostSide.mtu != mtu else { return }

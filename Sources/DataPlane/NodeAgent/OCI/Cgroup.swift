@@ -26,7 +26,6 @@ struct Cgroup: Sendable {
 
   // MARK: - Limits
 
-  /// Whether the group has a controller's file, such as `memory.max`.
   func hasControllerFile(_ file: String) -> Bool { path(of: file).map(Files.exists) ?? false }
 
   var values: CgroupValues {
@@ -38,7 +37,7 @@ struct Cgroup: Sendable {
     try Files.open(path, .write).write(Bytes(setting.text))
   }
 
-  /// Sets the limits. Throws if the memory limit is below the current usage.
+  /// Throws if the memory limit is below the current usage.
   func setLimits(_ desired: CgroupValues) throws(HostFailure) {
     let old = values.memoryBytes
     let limit = desired.memoryBytes ?? .max

@@ -13,7 +13,7 @@ final class CgroupMigrationWarmUp: Sendable {
   private let deadline = Guarded<Instant?>(nil)
 
   private static let warmDuration = Duration.milliseconds(25)
-  /// The pause between two moves. It is shorter than an RCU grace period.
+  /// Shorter than an RCU grace period.
   private static let pauseMilliseconds: Int32 = 6
 
   init() throws(Errno) {

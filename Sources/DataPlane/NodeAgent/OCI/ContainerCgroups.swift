@@ -86,7 +86,6 @@ struct ContainerCgroups: Sendable {
     cgroup(container: container).outOfMemoryKills > 0
   }
 
-  /// Kills the remaining processes of a container, and removes its cgroup.
   func remove(container: String) throws(HostFailure) {
     try withHostFailure(
       to: "remove the cgroup \(cgroupPath(container: container))",

@@ -139,8 +139,7 @@ struct ContainerRootFileSystem {
     }
   }
 
-  /// Creates idmapped mounts of the layers. An overlay cannot be idmapped itself, but its layers
-  /// can.
+  /// An overlay cannot be idmapped itself, but its layers can.
   private func createIDMappedMounts(_ layers: [String], into users: Sandbox.UserNamespace)
     throws(Errno)
     -> [String]

@@ -62,7 +62,6 @@ struct HostProcessCgroups {
     return group
   }
 
-  /// Returns a cgroup that an earlier supervisor created.
   func existingCgroup(_ name: String) -> Group { parent.descendantCgroup(name) }
 
   func remove(_ group: Group) throws(Errno) {

@@ -13,8 +13,7 @@ public struct OCIRuntime: Sendable {
 
   private static let requiredCapabilities = ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"]
 
-  /// The directories in which runtimes are searched. The NVIDIA GPU Operator installs its runtimes
-  /// outside of PATH.
+  /// The NVIDIA GPU Operator installs its runtimes outside of PATH.
   private static let searchPath = SubprocessResult.searchPath + ":/usr/local/nvidia/toolkit"
 
   /// Finds the default runtime, or the reason why this host cannot run containers. It changes

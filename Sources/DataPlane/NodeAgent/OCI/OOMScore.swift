@@ -20,7 +20,7 @@ public enum OOMScore {
     Int(Files.readKernelFile("/proc/\(pid)/oom_score_adj").prefix { $0 != "\n" }) ?? 0
   }
 
-  /// Sets a score. Without CAP_SYS_RESOURCE, lowering it has no effect.
+  /// Without CAP_SYS_RESOURCE, lowering the score has no effect.
   static func set(_ score: Int, of pid: Int32) throws(Errno) {
     try ignoringErrno(.accessDenied) { () throws(Errno) in
       try Files.open("/proc/\(pid)/oom_score_adj", .write).write(Bytes(String(score)))

@@ -6,15 +6,13 @@ import NodeAgentCore
 /// on this host. It is created with its first child and removed with its last.
 struct ParentCgroup: Sendable {
   let hierarchy: CgroupHierarchy
-  /// The mount points of the hierarchies.
   private let mounts: [String]
 
   static let path = "/keelson"
   static let controllers = ["memory", "cpu", "pids"]
   /// cgroup v1 accounts for CPU time in a separate controller, which may be mounted separately.
   static let accountingControllers = controllers + ["cpuacct"]
-  /// The mode of the cgroup's directory. All users need access, because the root user of a user
-  /// namespace is not the host's root user.
+  /// All users need access, because the root user of a user namespace is not the host's root user.
   private static let mode: UInt32 = 0o755
   private static let attemptsMax = 16
 
@@ -51,7 +49,7 @@ struct ParentCgroup: Sendable {
       controllerDirectories: controllerDirectories, name: "\(Self.path)/\(name)")
   }
 
-  /// Creates a child cgroup. Returns the v2 controllers that could not be enabled for it.
+  /// Returns the v2 controllers that could not be enabled for the child.
   func createChild(_ name: String) throws(Errno) -> [CgroupHierarchy.DelegationFailure] {
     try withParentDirectories { directory throws(Errno) in
       try Self.makeDirectory("\(directory)/\(name)")
@@ -74,7 +72,6 @@ struct ParentCgroup: Sendable {
     }
   }
 
-  /// Removes the parent cgroup from each hierarchy in which it is empty.
   func removeIfEmpty() {
     for directory in mounts.map({ $0 + Self.path }) {
       do throws(Errno) {

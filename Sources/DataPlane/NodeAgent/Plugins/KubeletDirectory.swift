@@ -8,7 +8,6 @@ import NodeAgentCore
 /// One node on a host uses the real directory, unless a kubelet does. Any other node has its own in
 /// the node's directory, and its pods get that one for `hostPath` volumes in `/var/lib/kubelet`.
 struct KubeletDirectory: Sendable {
-  /// The directory on the host.
   let path: String
 
   private static let subdirectories = [
@@ -28,7 +27,6 @@ struct KubeletDirectory: Sendable {
 
   var isPrivate: Bool { path != KubeletPath.root }
 
-  /// Translates a path that a pod or a plugin specified to the path on the host.
   func translateToHostPath(_ name: String) -> String {
     isPrivate ? KubeletPath.pathBelowRoot(of: name).map { path + $0 } ?? name : name
   }

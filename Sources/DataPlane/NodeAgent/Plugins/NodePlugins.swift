@@ -7,14 +7,12 @@ import Objects
 /// Runs the pod operations that depend on other systems: NFS servers, CSI and DRA drivers, and
 /// device plugins. Use it only on the loop's thread.
 final class NodePlugins {
-  /// Called when the drivers or the devices have changed.
   var onChange: () -> Void = {} {
     didSet { (registry.onChange, watches.onChange) = (onChange, onChange) }
   }
   let volumes: ExternalVolumeMounter
   let claims: ClaimPreparer
-  /// The worker pool. Each operation may wait for minutes, so it has enough threads for all pods of
-  /// a node.
+  /// Each operation may wait for minutes, so the pool has enough threads for all pods of a node.
   let workers: WorkerPool
   private let devices: DevicePlugins
   private let watches: DevicePluginWatches
@@ -53,7 +51,6 @@ final class NodePlugins {
     watches.close()
   }
 
-  /// Adds the drivers and the devices to the node's report.
   func addDriversAndDevices(in report: inout NodeReport) {
     report.csiDrivers = registry.csiDrivers?.values.sorted { $0.name < $1.name }
     for resource in devices.resources {

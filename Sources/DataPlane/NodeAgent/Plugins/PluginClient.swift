@@ -11,7 +11,7 @@ import Transport
 struct PluginClient: Sendable {
   let loop: EventLoop
 
-  /// Returns a client for a plugin's socket. Use it only on the loop's thread.
+  /// Use the client only on the loop's thread.
   func grpcClient(to socket: String) -> GRPCClient {
     var endpoint = Endpoint(host: "localhost", port: 80)
     endpoint.socketPath = socket
@@ -23,8 +23,7 @@ struct PluginClient: Sendable {
     return GRPCClient(endpoint, loop: loop, settings: settings)
   }
 
-  /// Sends a call and returns the response. An error with the status `tolerated` is returned as an
-  /// empty response.
+  /// An error with the status `tolerated` is returned as an empty response.
   @discardableResult
   func send(_ call: PluginCall, to socket: String, tolerating tolerated: GRPCStatusCode? = nil)
     throws(HostFailure) -> PluginMessage

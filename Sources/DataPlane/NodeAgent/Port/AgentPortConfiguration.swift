@@ -7,7 +7,6 @@ public import NodeAgentCore
 public struct AgentPortConfiguration: Sendable {
   /// Port 0 selects a free port.
   public var address: SocketAddress
-  /// Whether to select a free port if the port of `address` is in use.
   public var allowsOtherPort = false
   /// A server context that verifies client certificates.
   public var tls: TLSContext

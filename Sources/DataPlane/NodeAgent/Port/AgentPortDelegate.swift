@@ -22,7 +22,7 @@ extension AgentPortConfiguration {
 }
 
 extension HTTPServerLimits {
-  /// The limits of the port. A request body is read before authorization, so it must be small.
+  /// A request body is read before authorization, so it must be small.
   static var agentPort: HTTPServerLimits {
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = 4096

@@ -20,8 +20,7 @@ final class VolumeUploadHandler {
   private let node: NodeDirectory
   private let loop: EventLoop
   private let logger: Logger
-  /// The worker pool. It has one thread, so requests and the removal of expired archives run in
-  /// order.
+  /// It has one thread, so requests and the removal of expired archives run in order.
   private var worker: WorkerPool?
   private var expiry: LoopTimer?
   private var activeRequests = 0

@@ -14,8 +14,7 @@ final class PressureMonitor {
   private let hostResources: HostResourceReader
   private let usageScanner: PodUsageScanner
   private let shutdownFiles: ShutdownFiles
-  /// The worker pool. It has two threads, so that memory pressure can be handled during a slow disk
-  /// scan.
+  /// It has two threads, so that memory pressure can be handled during a slow disk scan.
   private let workers: WorkerPool
   private let deletedVolumes: DeletedVolumeStore
   private let retention: Duration

@@ -29,7 +29,7 @@ final class ContainerCallRunner {
     runner = ProbeRunnerClient(podsDirectory: podsDirectory)
   }
 
-  /// Starts a call. It always completes asynchronously.
+  /// The call always completes asynchronously.
   func perform(_ call: ContainerCall) {
     if call.isProbe, PodFreezer.wasFrozen(call.uid, within: .zero) {
       return loop.submitLocally { [self] in completion(call, ContainerCall.frozenOutcome) }

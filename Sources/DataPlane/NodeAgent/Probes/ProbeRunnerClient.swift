@@ -22,7 +22,7 @@ final class ProbeRunnerClient {
     if process?.pid == pid { process = nil }
   }
 
-  /// Starts the runner. The socket is already listening, so clients need not wait for the start.
+  /// The socket is already listening, so clients need not wait for the runner to start.
   private func startRunnerProcess() throws(Errno) -> Process {
     let program = try Mounts.readOnlyView(of: "/proc/self/exe")
     let listener = try Socket.listen(atPath: socketPath)

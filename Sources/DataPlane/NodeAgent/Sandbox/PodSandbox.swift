@@ -19,7 +19,7 @@ import NodeAgentCore
 struct PodSandbox: Sendable {
   let path: String
 
-  /// The size of the pod's /dev/shm, which is the default of Docker and containerd.
+  /// The default size of /dev/shm in Docker and containerd.
   private static let sharedMemoryBytes = 64 << 20
 
   init(_ pod: PodDirectory) {

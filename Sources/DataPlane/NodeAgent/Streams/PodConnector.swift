@@ -23,7 +23,6 @@ struct PodConnector {
     }
   }
 
-  /// Returns an established connection to the pod's supervisor.
   func connectToSupervisor(for delegate: any TCPConnectionDelegate) throws(Errno) -> TCPConnection {
     try TCPConnection(local: directory.connectToStreamsSocket(), loop: loop, delegate: delegate)
   }

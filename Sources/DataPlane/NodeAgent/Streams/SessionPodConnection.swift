@@ -43,7 +43,7 @@ final class SessionPodConnection {
     self.session = session
   }
 
-  /// Executes a command. Events are delivered to the session asynchronously.
+  /// Events are delivered to the session asynchronously.
   func perform(_ command: PodConnectionCommand) {
     switch command {
     case .connect(.supervisor):

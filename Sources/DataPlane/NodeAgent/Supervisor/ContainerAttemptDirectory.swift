@@ -46,8 +46,8 @@ struct ContainerAttemptDirectory {
 
   func fifoPath(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
-  /// The path of the exit record. It is outside the attempt's directory, because the observed state
-  /// is saved only after the cleanup has removed that directory.
+  /// It is outside the attempt's directory, because the observed state is saved only after the
+  /// cleanup has removed that directory.
   private var exitRecordPath: String { "\(pod.path)/exits/\(container)" }
 
   func write(_ record: ExitRecord) throws(Errno) {

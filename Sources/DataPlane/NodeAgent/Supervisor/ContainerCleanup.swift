@@ -21,7 +21,7 @@ public enum ContainerCleanup {
     try ContainerCgroups(pod).removeAll()
   }
 
-  /// Cleans up one attempt. `process` is its main process, if known.
+  /// `process` is the attempt's main process, if known.
   static func removeAttempt(
     _ directory: ContainerAttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {

@@ -32,7 +32,7 @@ extension ProcessIdentity {
     self.init(pid: pid, startTicks: ticks, boot: String(fields[2]))
   }
 
-  /// Reads a PID file. Returns nil if it is missing or corrupt.
+  /// Returns nil if the file is missing or corrupt.
   public static func readPIDFile(_ path: String) -> ProcessIdentity? {
     // The file is missing before the first start and after a clean stop.
     try? ProcessIdentity(line: Files.read(path))

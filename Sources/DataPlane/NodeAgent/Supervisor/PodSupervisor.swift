@@ -17,7 +17,6 @@ public final class PodSupervisor {
 
   /// The reason why a supervisor cannot run. It determines the exit code.
   public enum Failure: Error {
-    /// Another supervisor holds the lock.
     case locked
     case directory(PodDirectoryError)
     case system(String, Errno)

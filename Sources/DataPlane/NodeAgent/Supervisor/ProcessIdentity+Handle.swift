@@ -24,7 +24,7 @@ extension ProcessIdentity {
     }
   }
 
-  /// Signals this exact process. It is not an error if it has exited.
+  /// It is not an error if the process has exited.
   func signal(_ signal: Signal, boot: String) throws(Errno) {
     guard let handle = try openProcessDescriptor(boot: boot) else { return }
     try ignoringErrno(.noProcess) { () throws(Errno) in try handle.signal(signal) }

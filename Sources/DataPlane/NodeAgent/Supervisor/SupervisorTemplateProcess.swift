@@ -9,8 +9,7 @@ import NodeAgentCore
 /// pod's UID to the template's stdin, and reads the supervisor's PID, or a negative errno, from its
 /// stdout.
 public enum SupervisorTemplateProcess {
-  /// The maximum size of a message. Pipe writes of this size are atomic, and only one message is in
-  /// flight at a time.
+  /// Pipe writes of this size are atomic, and only one message is in flight at a time.
   static let messageBytesMax = 512
 
   /// Forks supervisors until the agent exits, and then returns nil. In each forked supervisor, it

@@ -7,7 +7,6 @@ import Objects
 /// Collects samples for a `UsageMeter`: periodically, so that there is always an earlier sample to
 /// compare with, and on each request. Use it only on the loop's thread.
 final class UsageSampler {
-  /// Called with the usage after each sample.
   var onUsage: (NodeUsage) -> Void = { _ in }
   private let podsDirectory: String
   private let loop: EventLoop
@@ -39,7 +38,7 @@ final class UsageSampler {
 
   func close() { timer?.cancel() }
 
-  /// Passes the current usage to `completion`. It is nil during the agent's first second.
+  /// The usage is nil during the agent's first second.
   func measureUsage(then completion: @escaping (NodeUsage?) -> Void) {
     takeSample { [self] in completion(meter.usage) }
   }

@@ -9,8 +9,7 @@ import NodeAgentCore
 ///
 /// That file is removed first, so a partially removed volume is never recovered.
 struct DeletedVolumeStore: Sendable {
-  /// The name of the directory. It is inside `volumes`, because `volumes` may be a separate file
-  /// system.
+  /// The directory is inside `volumes`, because `volumes` may be a separate file system.
   static let directoryName = ".deleted"
   private let path: String
 

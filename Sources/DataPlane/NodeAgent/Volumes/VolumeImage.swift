@@ -7,8 +7,7 @@ struct VolumeImage {
   let file: String
   let mountPoint: String
 
-  /// The timeout for the file system tools. It is long, because checking or copying a large volume
-  /// is slow.
+  /// It is long, because checking or copying a large volume is slow.
   private static let programTimeout = Duration.seconds(3600)
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20

@@ -25,7 +25,7 @@ struct VolumeProgram {
     (self.name, self.path) = (name, path)
   }
 
-  /// Runs the program and returns its output. Throws if it fails.
+  /// Throws if the program fails.
   @discardableResult
   func run(_ arguments: [String], timeout: Duration) throws(HostFailure) -> String {
     let run = try runAllowingFailure(arguments, timeout: timeout)

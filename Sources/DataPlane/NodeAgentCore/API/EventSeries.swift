@@ -8,7 +8,6 @@ struct EventSeries {
   private let first: WallTime
   var last: WallTime
   var count: Int32 = 0
-  /// Whether the Event is assumed to exist on the API server.
   var isStored = false
 
   /// The maximum length of the name's prefix, which leaves space for a dot and 16 digits within the

@@ -10,7 +10,6 @@ extension AgentCore {
 
   // MARK: - Pod specs
 
-  /// Handles a write of a pod's key at `revision`.
   mutating func updatePod(
     _ uid: String, revision: Int64, value: Bytes, _ context: inout StepContext
   ) {
@@ -33,8 +32,7 @@ extension AgentCore {
     saveSpec(uid, &context)
   }
 
-  /// Saves the pending spec to disk. A spec takes effect only once it is saved, so a full disk
-  /// delays it.
+  /// A spec takes effect only once it is saved, so a full disk delays it.
   mutating func saveSpec(_ uid: String, _ context: inout StepContext) {
     guard let pod = pods[uid], let pending = pod.pendingSpec, !pod.isSavingSpec else { return }
     pods[uid]?.isSavingSpec = true

@@ -43,7 +43,6 @@ extension AgentCore {
 
   var podsAwaitingServices: [String] { services.values.flatMap(\.waiting.keys) }
 
-  /// Drops a pod's pending expansion, and closes the namespace's watch if no other pod uses it.
   mutating func stopAwaitingServices(_ uid: String, _ context: inout StepContext) {
     guard let namespace = services.first(where: { $0.value.users.contains(uid) })?.key else {
       return
@@ -81,7 +80,6 @@ extension AgentCore {
     }
   }
 
-  /// Performs the request of a namespace's informer, or applies its result.
   private mutating func performServiceInformerAction(
     _ next: Informer.Action?, in namespace: String, _ context: inout StepContext
   ) {

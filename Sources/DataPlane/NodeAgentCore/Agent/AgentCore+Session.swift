@@ -238,7 +238,6 @@ extension AgentCore {
       session.informer?.handle(delivery, now: context.now, random: &random), &context)
   }
 
-  /// Performs the informer's requests, and applies its results.
   private mutating func performInformerAction(
     _ next: Informer.Action?, _ context: inout StepContext
   ) {

@@ -5,7 +5,6 @@ import Objects
 
 /// Watches each ConfigMap and Secret for as long as a pod on the node reads it.
 extension AgentCore {
-  /// Starts and cancels watches to match the ConfigMaps and Secrets that the pod needs.
   mutating func updateSourceWatches(of uid: String, _ context: inout StepContext) {
     let (needed, current) = (pods[uid]?.watchedSources ?? [], sourcesByPod[uid] ?? [])
     guard needed != current else { return }
@@ -61,7 +60,6 @@ extension AgentCore {
     }
   }
 
-  /// Performs the requests of a source's informer, and passes on its results.
   private mutating func performSourceInformerAction(
     _ next: Informer.Action?, with key: ObjectKey, _ context: inout StepContext
   ) {

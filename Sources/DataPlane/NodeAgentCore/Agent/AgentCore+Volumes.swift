@@ -16,7 +16,7 @@ extension AgentCore {
     for name in missing.sorted() { updateVolume(name, nil, &context) }
   }
 
-  /// Handles a change of a volume's key. `entry` is nil if the key was deleted.
+  /// `entry` is nil if the key was deleted.
   mutating func updateVolume(_ name: String, _ entry: KeyValue?, _ context: inout StepContext) {
     if let entry {
       if let operation = Self.parseOperation(in: entry.value) {

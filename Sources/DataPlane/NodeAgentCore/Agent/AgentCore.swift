@@ -64,7 +64,6 @@ public struct AgentCore: Core, Sendable {
     /// The host's description of itself. Until the first one, no pod is rejected for lack of
     /// resources.
     indirect case nodeReport(NodeReport)
-    /// The periodic measurement of the host's available resources.
     case resourcesMeasured([PressureSignal: AvailableResource])
     /// The result of a `UsageScanRequest`: the usage by pod UID, and the available resources
     /// afterwards.
@@ -89,7 +88,6 @@ public struct AgentCore: Core, Sendable {
     case prerequisite(uid: String, PrerequisiteCommand)
     /// Execute a volume operation, and respond exactly once with the event `volume`.
     indirect case volume(name: String, DesiredVolumeState)
-    /// Record a Kubernetes Event.
     indirect case recordEvent(PodEventRecord)
     /// Save the lease ID, so that the next agent can take over the heartbeat.
     case saveLease(Int64)
@@ -208,7 +206,6 @@ public struct AgentCore: Core, Sendable {
     }
   }
 
-  /// The sorted UIDs of the pods that the agent manages.
   public var podUIDs: [String] { pods.keys.sorted() }
 
   private mutating func start(_ recovered: RecoveredState, _ context: inout StepContext) {

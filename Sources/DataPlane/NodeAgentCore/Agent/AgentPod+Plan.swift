@@ -8,7 +8,6 @@ extension AgentPod {
   struct NodeContext {
     let planner: PodPlanner
     let decodingContext: PodDecodingContext
-    /// Why the node did not admit the pod, if it did not.
     let rejection: PodFailure?
     let hasStoreSession: Bool
     /// Whether the store has been unreachable since the agent started, for longer than the lease.

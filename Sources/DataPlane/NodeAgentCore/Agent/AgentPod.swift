@@ -21,7 +21,6 @@ struct AgentPod: Sendable {
   @Indirect private var summary = PodSpecSummary()
   /// The manifest of a static pod, which is included in its status report; nil for other pods.
   private var manifest: JSONValue?
-  /// The pod's scheduling requirements, such as resource requests and host ports.
   private(set) var requirements = PodRequirements.none
   private(set) var evictionRank = EvictionRank(.empty)
   /// The node's labels at the time when the pod was bound, or nil if they are unknown.
@@ -30,7 +29,6 @@ struct AgentPod: Sendable {
   private var sourceKeys: Set<ObjectKey> = []
   /// The contents of the pod's ConfigMaps and Secrets; nil until all of them have been read.
   private(set) var sources: ConfigSourceContents? = ConfigSourceContents()
-  /// When this agent process admitted the pod.
   var admittedAt: ClockReading?
   @IndirectOptional var resizeRejection: WaitingReason?
   @Indirect var prerequisites = PodPrerequisites()
@@ -39,19 +37,15 @@ struct AgentPod: Sendable {
   /// finishes.
   @IndirectOptional var pendingDesiredState: DesiredPodState?
   @IndirectOptional private(set) var observedState: ObservedPodState?
-  /// Whether a process holds the supervisor's lock.
   private var isSupervisorLockHeld = false
-  /// Whether a supervisor that this agent started is still running.
   private var hasChildSupervisor = false
   private var exitObservedTimes: [String: Instant] = [:]
   private var lastExitedAttempts: [String: Int] = [:]
   private(set) var supervisorBackoff = SupervisorBackoff()
-  /// Why the last supervisor failed, if it did.
   private var supervisorError: String?
   @Indirect var health = PodHealth()
   private var activeDeadline: Instant?
   private(set) var gracePeriodStart: Instant?
-  /// The reason for which this agent process has evicted the pod.
   @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
   /// Set while the containers are stopped for a node shutdown, to be restarted when the node starts
@@ -66,7 +60,6 @@ struct AgentPod: Sendable {
   /// Whether the node has a readable copy of the desired pod.
   var hasSpec: Bool { storedSpec != nil && storedSpec != .unknown }
 
-  /// Whether `spec.os` allows the pod to run on Linux.
   var runsOnLinux: Bool { (summary.operatingSystem ?? "linux") == "linux" }
 
   /// The most recent pod object, whether or not it has been saved.
@@ -363,7 +356,6 @@ struct AgentPod: Sendable {
       container: name)
   }
 
-  /// Stores the observed state, and returns the names of the newly running containers.
   @discardableResult
   private mutating func setObservedState(
     _ observedState: ObservedPodState?, at moment: ClockReading
@@ -473,7 +465,7 @@ struct AgentPod: Sendable {
 
   // MARK: - Reporting
 
-  /// Returns the pod's status report. `host` contains the node's addresses.
+  /// `host` contains the node's addresses.
   func makeStatusReport(backoff: RestartBackoff, host: [String]) -> PodReport {
     var view = view
     // Until it is removed, a pod whose key was deleted is reported as terminating.

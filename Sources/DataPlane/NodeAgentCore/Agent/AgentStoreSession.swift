@@ -13,9 +13,7 @@ struct AgentStoreSession: Sendable {
   var heartbeat = HeartbeatState.disconnected(until: nil)
   /// Watches the desired state; nil without a heartbeat.
   var informer: Informer?
-  /// The informer's list request in progress.
   var pendingList: StoreCallID?
-  /// The report writes in progress, by call ID.
   var writes: [StoreCallID: StatusReportQueue.Write] = [:]
   /// The session state that was last published to other processes.
   var isConnected = false
@@ -81,7 +79,6 @@ struct AgentStoreSession: Sendable {
 
   mutating func resetBackoff() { consecutiveFailures = 0 }
 
-  /// Counts a failure, and returns the delay before the next attempt.
   mutating func nextRetryDelay(_ random: inout PRNG) -> Duration {
     consecutiveFailures += 1
     return Self.backoff.delay(afterFailures: consecutiveFailures, random: &random)

@@ -15,7 +15,6 @@ struct ConfigSourceContents: Equatable, Sendable {
 /// own watch, because a node may read only the exact keys that it was granted.
 struct ConfigSourceWatch: Sendable {
   var informer: Informer
-  /// The informer's list request in progress.
   var pendingList: StoreCallID?
   /// The pods that read the object, each with the revision that the copy must reach first, so that
   /// a pod never starts with data that is older than the pod.

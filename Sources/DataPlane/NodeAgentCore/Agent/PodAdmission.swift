@@ -20,7 +20,7 @@ struct PodAdmission {
     self.nodeInfo = nodeInfo
   }
 
-  /// Counts a pod that is already on the node. `allocated` overrides its requests.
+  /// `allocated` overrides the pod's requests.
   mutating func addAdmittedPod(_ pod: PodRequirements, allocated: ResourceAmounts? = nil) {
     podCount += 1
     used.add(allocated ?? pod.requests)

@@ -45,7 +45,6 @@ public struct ContainerCall: Hashable, Sendable {
 }
 
 public enum ContainerCallResult: Hashable, Sendable {
-  /// The result of `ContainerAction.inspect`.
   case inspected(ProcessActivity)
   case succeeded
   /// The probe counts as successful, but did not check the container.

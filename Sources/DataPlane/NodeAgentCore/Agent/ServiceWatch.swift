@@ -18,7 +18,6 @@ struct ServiceWatch: Sendable {
   }
 
   var informer: Informer
-  /// The informer's list request in progress.
   var pendingList: StoreCallID?
   /// The waiting pods, by UID.
   var waiting: [String: WaitingPod] = [:]

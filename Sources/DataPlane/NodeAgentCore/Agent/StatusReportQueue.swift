@@ -47,7 +47,6 @@ struct StatusReportQueue: Sendable {
 
   var writesInFlight: Int { inFlight.count }
 
-  /// Whether the store has all desired values.
   var isSynced: Bool { due.isEmpty && inFlight.isEmpty }
 
   /// Sets a key's desired value, or nil to delete it, to be written no later than `time`.
@@ -56,7 +55,6 @@ struct StatusReportQueue: Sendable {
     scheduleWrite(key, by: time)
   }
 
-  /// Sets a pod report as a key's desired value, to be written no later than `time`.
   mutating func setDesiredReport(_ report: PodReport, at key: Bytes, by time: Instant) {
     desired[key] = .pod(report)
     scheduleWrite(key, by: time)
@@ -96,7 +94,6 @@ struct StatusReportQueue: Sendable {
     scheduleWrite(write.key, by: now)
   }
 
-  /// Handles a write that failed because the key had another mod revision.
   mutating func handleWriteConflict(_ write: Write, current: KeyValue?, now: Instant) {
     inFlight.remove(write.key)
     uncertain.remove(write.key)
@@ -104,7 +101,6 @@ struct StatusReportQueue: Sendable {
     scheduleWrite(write.key, by: now)
   }
 
-  /// Handles a write that may not have been applied, and retries it at `time`.
   mutating func handleWriteFailure(_ write: Write, retryAt time: Instant) {
     inFlight.remove(write.key)
     uncertain.insert(write.key)
@@ -135,7 +131,7 @@ struct StatusReportQueue: Sendable {
     return desiredValueBytes(key) == value
   }
 
-  /// Returns the key's desired value. A report is encoded once, and the result is cached.
+  /// A report is encoded once, and the result is cached.
   private mutating func desiredValueBytes(_ key: Bytes) -> Bytes? {
     let text = desired[key]?.text
     desired[key] = text.map(DesiredValue.text)

@@ -3,8 +3,7 @@ public import JSON
 
 /// The devices that a host's Container Device Interface (CDI) files describe.
 public struct CDISpecs: Sendable {
-  /// The directories of the CDI files. A definition in a later directory replaces one in an earlier
-  /// directory.
+  /// A definition in a later directory replaces one in an earlier directory.
   public static let directories = ["/etc/cdi", "/var/run/cdi"]
 
   /// The definitions by qualified name, such as `vendor.com/gpu=0`.

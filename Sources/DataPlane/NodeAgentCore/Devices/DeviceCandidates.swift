@@ -6,7 +6,6 @@ public struct DeviceCandidates: Equatable, Sendable {
   /// The devices that the pod already has. They are chosen first, because the scheduler has counted
   /// them.
   let required: [String]
-  /// Devices that no pod has.
   let free: [String]
 
   /// `own` contains the allocations of the container's pod, and `others` those of all other pods.
@@ -33,7 +32,7 @@ public struct DeviceCandidates: Equatable, Sendable {
     }
   }
 
-  /// Returns the devices to allocate. Preferred devices that are not free are ignored.
+  /// Preferred devices that are not free are ignored.
   public func chooseDeviceIDs(preferring preferred: [String]) -> [String] {
     var remaining = Set(free)
     let ordered = (preferred + free).filter { remaining.remove($0) != nil }

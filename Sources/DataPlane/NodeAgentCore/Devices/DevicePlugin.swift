@@ -56,7 +56,6 @@ public struct DevicePlugin: Sendable {
       request: PluginMessage([1: .message(request)]))
   }
 
-  /// Reads the response to `preferredAllocationCall`.
   public static func parsePreferredDeviceIDs(_ response: PluginMessage) throws(HostFailure)
     -> [String]
   {

@@ -39,7 +39,6 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
     }
   }
 
-  /// Encodes the node's record of the claims that may have been prepared for a pod.
   public static func encode(_ claims: [PodResourceClaimAllocation]) -> Bytes {
     let entries = claims.map { claim -> JSONValue in
       let devices = claim.devices.map { device -> JSONValue in

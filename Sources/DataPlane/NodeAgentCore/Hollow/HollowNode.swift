@@ -36,7 +36,6 @@ public struct HollowNode: Core, Sendable {
       [PressureSignal: AvailableResource], podUsage: [String: PodResourceUsage])
     /// A shutdown request, or nil to cancel it.
     case shutdown(NodeShutdownRequest?)
-    /// The pods that the host's manifests currently define.
     case staticPods([StaticPod])
     case tick
     /// Stops the agent gracefully. The pods keep running.

@@ -21,7 +21,6 @@ struct HollowPod: Sendable {
     var stage = ProcessStage.spawning
     /// When its program started; nil until then.
     var startedAt: Instant?
-    /// Whether the supervisor that created the process was lost.
     var isOrphan = false
   }
 

@@ -47,7 +47,6 @@ public struct HollowRuntime: Sendable {
 
   /// A change that the agent must be notified of.
   public enum RuntimeChange: Hashable, Sendable {
-    /// The observed state was saved, or the supervisor started or exited.
     case observed(uid: String)
     case supervisorExited(uid: String, SupervisorExit)
   }
@@ -120,7 +119,6 @@ public struct HollowRuntime: Sendable {
     for name in exitPlan?.containers ?? [] { schedulePlannedExit(of: name, in: uid) }
   }
 
-  /// Starts a supervisor, which reads the saved desired state.
   public mutating func startSupervisor(
     _ uid: String, desiredState: DesiredPodState?, at moment: ClockReading,
     into changes: inout [RuntimeChange]
@@ -139,7 +137,6 @@ public struct HollowRuntime: Sendable {
     if let desiredState { updateDesiredState(uid, desiredState, at: moment, into: &changes) }
   }
 
-  /// Delivers a newly saved desired state to the supervisor, if one is running.
   public mutating func updateDesiredState(
     _ uid: String, _ desiredState: DesiredPodState, at moment: ClockReading,
     into changes: inout [RuntimeChange]
@@ -147,7 +144,6 @@ public struct HollowRuntime: Sendable {
     stepSupervisor(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
   }
 
-  /// Fires all events that are due, in order.
   public mutating func advance(to moment: ClockReading, into changes: inout [RuntimeChange]) {
     while let first = schedule.first, first.due <= moment.instant {
       _ = schedule.popFirst()
@@ -162,7 +158,7 @@ public struct HollowRuntime: Sendable {
     pods[uid] = HollowPod(supervision: pod.supervision, processes: pod.processes)
   }
 
-  /// Returns the result of a call. All probes and hooks succeed.
+  /// All probes and hooks succeed.
   public func simulateCallResult(_ call: ContainerCall) -> ContainerCallResult {
     guard case .inspect = call.action else { return .succeeded }
     switch findProcess(call.process, of: call.spec.name, in: call.uid)?.stage {
@@ -180,7 +176,7 @@ public struct HollowRuntime: Sendable {
 
   // MARK: - Fault injection
 
-  /// Kills the pod's supervisor. Its containers keep running, and the next supervisor adopts them.
+  /// The pod's containers keep running, and the next supervisor adopts them.
   public mutating func killSupervisor(_ uid: String, into changes: inout [RuntimeChange]) {
     guard isSupervised(uid) else { return }
     pods[uid]?.simulateSupervisorLoss()

@@ -258,7 +258,7 @@ struct PodPlanBuilder {
 
   // MARK: - Stopping
 
-  /// Stops the pod. Hooks and signals wait while proxies may still send it new connections.
+  /// Hooks and signals wait while proxies may still send the pod new connections.
   mutating func stopPod(_ pod: Pod) {
     if let start = view.gracePeriodStart, now < start, isRunningAnything {
       return requeue(at: start)

@@ -40,11 +40,8 @@ public struct PodPlanner: Sendable {
     public var exitObservedTimes: [String: Instant]
     /// Why the node does not admit the pod. It applies only if the pod has no desired state yet.
     @IndirectOptional public var rejection: PodFailure?
-    /// When this agent process admitted the pod.
     public var admittedAt: WallTime?
-    /// When the pod's `activeDeadlineSeconds` expires.
     public var activeDeadline: Instant?
-    /// The probe and hook state of the running containers.
     public var health = ContainerProbeResults()
     /// The names of the sidecar containers, in order.
     public var sidecars: [String] = []
@@ -60,12 +57,10 @@ public struct PodPlanner: Sendable {
     public var preparedSpecs: [String: ContainerSpec] = [:]
     /// Whether the pod has no resources on the host other than its directory.
     public var hasNoHostResources = true
-    /// Why the node evicts the pod, if it does.
     public var eviction: PodFailure?
     /// Set while the containers are stopped for a node shutdown, to be restarted when the node
     /// starts again.
     public var suspension: DisruptionSettings?
-    /// Why the node does not grant the pod's requested resize.
     public var resizeRejection: WaitingReason?
     public var runtime = RuntimeClass.process
 
@@ -82,7 +77,6 @@ public struct PodPlanner: Sendable {
     }
   }
 
-  /// A sandbox whose network and volumes are set up.
   public struct ReadySandbox: Equatable, Sendable {
     public var sandbox: Sandbox
     public var addresses: [String]

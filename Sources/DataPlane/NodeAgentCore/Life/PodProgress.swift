@@ -46,7 +46,6 @@ struct PodProgress {
     return desiredState?.sandbox.map { $0.id == desired.spec.oci?.sandboxID } ?? true
   }
 
-  /// Whether the pod is past its init containers.
   func isInitialized(_ pod: Pod) -> Bool { pod.containers.contains { isInCurrentSandbox($0.name) } }
 
   /// Whether an init container has succeeded, and need not run again.

@@ -10,7 +10,6 @@ struct RestartRules: Equatable, Sendable {
     matchingRuleAction(after: exit) != nil || policy.shouldRestart(after: exit)
   }
 
-  /// Returns whether the exit restarts all containers of the pod.
   func shouldRestartPod(after exit: ContainerExit) -> Bool {
     matchingRuleAction(after: exit) == "RestartAllContainers"
   }

@@ -11,8 +11,7 @@ public struct CRILogDecoder: Sendable {
   /// Whether the previous part ended its line.
   private var isLineStart = true
 
-  /// The maximum length of a line. Keelson never writes a longer one, because it splits output into
-  /// parts of at most 16 KiB.
+  /// Keelson never writes a longer line, because it splits output into parts of at most 16 KiB.
   private static let lineBytesMax = 64 << 10
 
   public init(_ options: ContainerLogOptions) {

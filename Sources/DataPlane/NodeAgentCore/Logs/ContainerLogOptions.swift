@@ -2,17 +2,12 @@ public import Base
 
 /// The options of a request to the kubelet's `/containerLogs` (core/v1 PodLogOptions).
 public struct ContainerLogOptions: Equatable, Sendable {
-  /// Whether to stream the log until the container exits.
   public var follow = false
-  /// Whether to return the log of the previous attempt.
   public var previous = false
   /// The maximum number of lines from the end of the log; nil for all.
   public var tailLines: Int?
-  /// The time before which lines are omitted.
   public var since: WallTime?
-  /// Whether to prefix each line with its timestamp.
   public var timestamps = false
-  /// The maximum number of bytes to return.
   public var limitBytes: Int?
 
   public init() {}

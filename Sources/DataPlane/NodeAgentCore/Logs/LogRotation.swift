@@ -2,7 +2,6 @@ public import Base
 
 /// The limits for the log files of one container, and the kubelet's names for rotated files.
 public struct LogRotation: Hashable, Sendable {
-  /// The size at which the current file is rotated.
   public var fileBytesMax: Int64 = 10 << 20
   /// The number of files to keep, including the current one. At least 2.
   public var filesMax = 5

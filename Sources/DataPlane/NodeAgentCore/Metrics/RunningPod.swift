@@ -4,7 +4,6 @@ public import Base
 public struct RunningPod: Sendable {
   public let name: PodIdentity
   public let containers: [RunningContainer]
-  /// The images, by container name.
   public let images: [String: String]
   public let hasOwnNetwork: Bool
   /// The host paths of the pod's claims, by claim name.

@@ -19,7 +19,7 @@ public struct StatsSummary: Sendable {
     self.fileSystem = fileSystem
   }
 
-  /// Returns the document. CPU rates are omitted if `usage` does not have them yet.
+  /// CPU rates are omitted if `usage` does not have them yet.
   public func json(with usage: NodeUsage?) -> JSONValue {
     var host = cpuAndMemoryFields(stats.host, rate: usage?.total, limitBytes: stats.memoryBytes)
     host["nodeName"] = .string(node)
@@ -64,7 +64,6 @@ public struct StatsSummary: Sendable {
     return .object(object)
   }
 
-  /// Returns the fields `cpu` and `memory`.
   private func cpuAndMemoryFields(
     _ counters: UsageSample.Counters, rate: ResourceUsage?, limitBytes: Int64? = nil,
     groups: [CgroupStats] = []

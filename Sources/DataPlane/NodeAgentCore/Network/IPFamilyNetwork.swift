@@ -2,9 +2,7 @@ public import Base
 
 /// A node's address ranges for one IP family.
 public struct IPFamilyNetwork: Hashable, Sendable {
-  /// The addresses of this node's pods.
   public var podRange: IPRange
-  /// The addresses of all nodes' pods.
   public var clusterRange: IPRange
   public var serviceRange: IPRange
   /// The address at which other nodes reach this one.

@@ -3,7 +3,6 @@ public import NodeNetworkCore
 
 /// A node's pod network and DNS settings.
 public struct NetworkSettings: Hashable, Sendable {
-  /// The addresses of this node's pods.
   public var podRange = IPv4Range(Self.defaultClusterRange.first, prefixLength: 24)
   /// The addresses of all nodes' pods. Traffic to them is not masqueraded.
   public var clusterRange = Self.defaultClusterRange
@@ -22,7 +21,6 @@ public struct NetworkSettings: Hashable, Sendable {
   public var enforcesPolicies = true
   /// The directory whose first CNI configuration connects the pods; nil for the built-in network.
   public var cniConfigurationDirectory: String?
-  /// The directories that are searched for CNI plugins, in order.
   public var cniProgramDirectories = ["/opt/cni/bin", "/usr/lib/cni"]
   /// The addresses of the cluster's DNS servers. If empty, pods use those of the host.
   public var clusterDNS: [String] = []

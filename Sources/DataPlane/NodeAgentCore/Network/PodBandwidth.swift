@@ -48,7 +48,6 @@ public struct PodBandwidth: Hashable, Sendable {
 }
 
 extension SandboxSpec {
-  /// Returns a warning if the pod has bandwidth annotations that `chain` does not enforce.
   public func bandwidthWarning(chain: CNIChain?) -> PodEventRecord? {
     guard !bandwidth.isEmpty, chain?.limitsBandwidth != true else { return nil }
     let cause =

@@ -9,7 +9,6 @@ public import Base
 public struct PodLink: Equatable, Sendable {
   /// The name of the host's end.
   public let name: String
-  /// The name of the pod's end.
   public let podInterface: String
   public let ports: [PortMapping]
 
@@ -48,7 +47,6 @@ public struct PodLink: Equatable, Sendable {
     family == .v4 ? IPAddress(.v4, bits: 0xA9FE_0101) : .linkLocal(1)
   }
 
-  /// The nftables table of the pod's host ports.
   public var table: String { "keelson-" + name }
 
   /// Whether the host reaches one of the ports at 127.0.0.1.

@@ -14,7 +14,6 @@ public struct PortMapping: Hashable, Sendable {
     case udp
     case sctp
 
-    /// The protocol's number in an IP header.
     public var number: UInt8 {
       switch self {
       case .tcp: 6

@@ -55,7 +55,6 @@ public struct CgroupValues: Equatable, Sendable {
     memoryBytes = parseLimit(memory)
   }
 
-  /// Returns these values with each limit raised to the other's, if that is higher.
   public func withLimitsRaised(to other: CgroupValues) -> CgroupValues {
     func higherLimit(_ one: Int64?, _ other: Int64?) -> Int64? {
       guard let one, let other else { return nil }

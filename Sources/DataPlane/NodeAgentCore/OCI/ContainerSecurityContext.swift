@@ -22,7 +22,6 @@ public struct ContainerSecurityContext: Hashable, Sendable {
   /// Whether the container requests an SELinux label that would confine it.
   var hasSELinuxOptions = false
 
-  /// A profile of seccomp or AppArmor (core/v1 SeccompProfile, AppArmorProfile).
   public enum Profile: Hashable, Sendable {
     case unconfined
     case runtimeDefault

@@ -15,7 +15,6 @@ public struct OCIBundlePlan: Sendable {
   public var volumes: [BindMount] = []
   /// The block volumes, and the devices from plugins.
   public var devices: [ContainerHostProperties.Device] = []
-  /// The mounts that were prepared for `imageVolumes`.
   public var imageMounts: [BindMount] = []
   /// The path of a PID namespace to join; nil if the container uses a new one or the host's.
   public var processNamespace: String?

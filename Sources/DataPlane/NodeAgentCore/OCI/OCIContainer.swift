@@ -41,7 +41,6 @@ public struct OCIContainer: Hashable, Sendable {
 /// A container's `stdin`, `stdinOnce` and `tty`.
 public struct ContainerConsole: Hashable, Sendable {
   public var hasInput = false
-  /// Whether stdin is closed when the first attached client disconnects.
   public var closesInputOnce = false
   public var isTerminal = false
 

@@ -31,7 +31,7 @@ public struct RuntimeHandlers: Hashable, Sendable {
     return resolved
   }
 
-  /// The program of a handler. An empty name selects the default handler.
+  /// An empty name selects the default handler.
   func program(of handler: String) throws(PodError) -> String {
     if handler.isEmpty { return defaultProgram }
     guard let program = programs[handler] else {

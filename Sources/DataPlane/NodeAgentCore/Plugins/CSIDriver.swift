@@ -21,7 +21,6 @@ public struct CSIDriver: Hashable, Sendable {
   public static let infoCall = makeNodeCall("NodeGetInfo", [:])
   public static let capabilitiesCall = makeNodeCall("NodeGetCapabilities", [:])
 
-  /// Reads the responses to `infoCall` and `capabilitiesCall`.
   public init(
     name: String, socket: String, info: PluginMessage, capabilities: PluginMessage
   ) throws(HostFailure) {

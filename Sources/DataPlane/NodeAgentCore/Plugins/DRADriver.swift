@@ -34,14 +34,12 @@ public struct DRADriver: Sendable {
       }
   }
 
-  /// Throws if the response to `unprepareCall` reports a failure.
   public func checkUnprepared(_ response: PluginMessage, _ claim: PodResourceClaimAllocation)
     throws(HostFailure)
   {
     _ = try claimResult(in: response, for: claim, errorField: 1, "unprepare")
   }
 
-  /// The request that deletes the driver's ResourceSlices for a node.
   public static func deleteSlicesCall(of driver: String, from node: String) -> APICall {
     let selector = PercentEncoding.encoded("spec.nodeName=\(node),spec.driver=\(driver)")
     return APICall(

@@ -8,7 +8,6 @@ public struct PluginInfo: Equatable, Sendable {
   /// The path of the plugin's socket; empty if that is the registration socket.
   public let endpoint: String
 
-  /// The API version to use.
   let version: String
 
   public enum Kind: String, Sendable {
@@ -40,7 +39,6 @@ public struct PluginInfo: Equatable, Sendable {
     self.version = version
   }
 
-  /// Returns the call that notifies a plugin of the result of its registration.
   public static func registrationStatusCall(of failure: HostFailure?) -> PluginCall {
     PluginCall(
       method: "pluginregistration.Registration/NotifyRegistrationStatus",

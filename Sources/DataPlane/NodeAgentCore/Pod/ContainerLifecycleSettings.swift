@@ -6,7 +6,6 @@ public import Base
 public struct ContainerLifecycleSettings: Equatable, Sendable {
   /// The image as specified in the pod.
   public var image = ""
-  /// Whether it is an OCI container instead of a host process.
   public var isOCIContainer = false
   /// Whether a client waits for the pod to become ready in order to attach, as with `kubectl run
   /// -i` without `--restart`. Such a pod never terminates, so the client would wait forever if it
@@ -18,7 +17,7 @@ public struct ContainerLifecycleSettings: Equatable, Sendable {
   /// Overrides the pod's policy.
   var restartPolicy: Pod.RestartPolicy?
   var restartRules: [CoreV1.ContainerRestartRule] = []
-  /// The startup probe. No other probe runs until it has succeeded.
+  /// No other probe runs until the startup probe has succeeded.
   @IndirectOptional public var startup: Probe?
   @IndirectOptional public var readiness: Probe?
   @IndirectOptional public var liveness: Probe?
@@ -63,7 +62,6 @@ public enum ContainerAction: Hashable, Sendable {
   case grpc(port: Int, service: String)
   case sleep(seconds: Int)
 
-  /// core/v1 HTTPGetAction.
   public struct HTTPGet: Hashable, Sendable {
     public var isSecure = false
     /// An empty host means the pod's address.

@@ -9,8 +9,7 @@ struct ContainerTemplate: Sendable {
   let name: String
   let imageName: String
   let pullPolicy: ImageRequest.ImagePullPolicy
-  /// The container's resources. A limit that it does not set is inherited from the pod's
-  /// `spec.resources`.
+  /// A limit that the container does not set is inherited from the pod's `spec.resources`.
   private(set) var resources: ContainerResources
   private let sharedMemoryBytes: Int64
   /// The limits of the extended resources.
@@ -44,15 +43,12 @@ struct ContainerTemplate: Sendable {
 
   var container: CoreV1.Container { CoreV1.Container(reader) }
 
-  /// The files from which the container's variables are read.
   var environmentFiles: [VolumeEnvironmentFile] {
     Set(container.env.compactMap(\.valueFrom?.fileKeyRef).map(VolumeEnvironmentFile.init)).sorted {
       ($0.volume, $0.path) < ($1.volume, $1.path)
     }
   }
 
-  /// Whether the `resizePolicy` requires a restart to change from `old` to the container's
-  /// resources.
   func requiresRestart(toResizeFrom old: ContainerResources) -> Bool {
     container.resizePolicy.contains { policy in
       guard policy.restartPolicy == "RestartContainer" else { return false }

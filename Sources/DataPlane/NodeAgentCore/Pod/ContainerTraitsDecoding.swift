@@ -30,7 +30,7 @@ extension ContainerLifecycleSettings {
 }
 
 extension PodReader {
-  /// Reads a probe. Zero or a missing value selects the default, as in the API server.
+  /// Zero or a missing value selects the default, as in the API server.
   fileprivate func readProbe(_ name: String, _ commands: [String: [String]]) throws(PodError)
     -> Probe?
   {

@@ -121,7 +121,6 @@ public struct ContainerSpec: Hashable, Sendable {
 
 /// The CPU and memory amounts of one container. Nil means no limit.
 public struct ResourceLimits: Hashable, Sendable {
-  /// Thousandths of a core.
   public var cpuMillicores: Int64?
   public var memoryBytes: Int64?
 

@@ -7,7 +7,6 @@ public struct PodDecodingContext: Equatable, Sendable {
   /// Whether containers are only simulated, so they need no command and are not probed.
   public var isHollow = false
   public var runtime = RuntimeClass.process
-  /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
   /// The environment of each host process that has already started, by container name.
   public var startedEnvironments: [String: [EnvironmentVariable]] = [:]
@@ -51,11 +50,10 @@ public struct PodDecodingContext: Equatable, Sendable {
 }
 
 extension Pod {
-  /// The maximum length of each list of containers. Planning a pod takes time quadratic in its
-  /// number of containers.
+  /// Planning a pod takes time quadratic in its number of containers.
   private static let containersMax = 256
 
-  /// Decodes a desired pod from a core/v1 Pod in JSON. `uid` is the last part of its key.
+  /// `uid` is the last part of the pod's key.
   public init(
     decoding bytes: Bytes, uid: String,
     for decodingContext: PodDecodingContext = PodDecodingContext()
@@ -136,7 +134,7 @@ extension Pod {
     return resources.qosClass == .bestEffort ? nil : resources.qosClass
   }
 
-  /// Whether a string is a valid pod UID, which must be safe as a directory name.
+  /// A pod UID must be safe as a directory name.
   public static func isValidUID(_ text: String) -> Bool {
     let isPlain = text.utf8.allSatisfy { byte in
       switch byte {
@@ -250,7 +248,6 @@ extension ContainerSpec {
     self.init(name: name, arguments: [])
   }
 
-  /// Decodes a container that runs as a host process.
   fileprivate init(_ reader: PodReader, resolver: PodFieldResolver) throws(PodError) {
     let name = try Self(namedBy: reader).name
     let isHollow = resolver.decodingContext.isHollow

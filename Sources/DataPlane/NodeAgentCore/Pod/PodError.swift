@@ -5,11 +5,9 @@ public indirect enum PodError: Error, Equatable, Sendable {
   case invalid(field: String, expected: String)
   /// The UID in the object differs from the one in its key.
   case uidMismatch(key: String, object: String)
-  /// The pod uses fields that its runtime does not support.
   case unsupported(fields: [String])
   /// Something that the pod needs is unavailable, but may become available later.
   case unavailable(String)
-  /// The pod would run as a host process, which is not allowed for this reason.
   case hostProcessForbidden(reason: String)
 
   public var message: String { message(of: .process) }

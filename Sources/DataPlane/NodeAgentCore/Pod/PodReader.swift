@@ -39,7 +39,6 @@ extension PodReader {
     }
   }
 
-  /// Returns a string that is safe to pass to the kernel.
   private static func stringIfNoNUL(_ value: JSONValue) -> String? {
     value.string.flatMap { $0.utf8.contains(0) ? nil : $0 }
   }
@@ -70,7 +69,6 @@ extension PodReader {
         + "run `kubectl explain` on this field to list the values")
   }
 
-  /// The names of the members that are not null.
   var memberNames: [String] {
     (value.object?.members ?? []).filter { !$0.value.isNull }.map(\.name)
   }

@@ -41,7 +41,6 @@ public enum RuntimeClass: String, Sendable {
     pod.json["runtimeHandler"]?.string ?? pod.spec.runtimeClassName ?? ""
   }
 
-  /// Throws if the node or the pod's namespace does not allow it to run as a host process.
   static func checkHostProcess(_ pod: CoreV1.Pod, for decodingContext: PodDecodingContext)
     throws(PodError)
   {

@@ -42,7 +42,6 @@ struct VariableExpansion {
     variables = variables.reversed().filter { seen.insert($0.name).inserted }.reversed()
   }
 
-  /// Counts one string against the limit.
   mutating func countAgainstLimit(bytes: Int, field: String) throws(PodError) {
     usedBytes += bytes + Self.overheadBytes
     guard usedBytes > bytesMax else { return }
@@ -52,7 +51,6 @@ struct VariableExpansion {
         + "container: mount large values as a volume")
   }
 
-  /// Expands the arguments of a command, and counts them against the limit.
   mutating func expand(all arguments: [String], field: String) throws(PodError) -> [String] {
     var expanded: [String] = []
     for argument in arguments {

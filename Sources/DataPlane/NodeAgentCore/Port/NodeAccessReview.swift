@@ -40,7 +40,7 @@ public struct NodeAccessReview: Equatable, Sendable {
       at: "/apis/\(version)/\(kind.lowercased())s")
   }
 
-  /// Parses the API server's response. Throws if it does not contain a decision.
+  /// Throws if the response does not contain a decision.
   public func parseResult(status code: Int, body: Bytes) throws(HostFailure) -> Result {
     let response: JSONValue
     do {

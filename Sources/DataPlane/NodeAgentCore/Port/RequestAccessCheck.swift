@@ -72,7 +72,6 @@ public struct RequestAccessCheck: Sendable {
     }
   }
 
-  /// Handles the result of the review that `next` returned.
   public mutating func handle(_ result: NodeAccessReview.Result) {
     switch state {
     case .authenticating:

@@ -1,7 +1,6 @@
 /// The failure of an operation on the host. Callers do not distinguish kinds: the operation is
 /// retried, and the pod's status shows the message in the meantime.
 public struct HostFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// One line that describes the failure, its location, and if possible a fix.
   public var message: String
 
   public init(_ message: String) {

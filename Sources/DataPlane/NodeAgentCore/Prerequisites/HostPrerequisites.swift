@@ -11,7 +11,6 @@ struct HostPrerequisites: Sendable {
   /// Nil until the network is attached.
   private(set) var addresses: [String]?
   private(set) var volumes: VolumeContents?
-  /// Describes the storage limit that the pod has exceeded, if any.
   private(set) var storageViolation: String?
   private(set) var retries = RetryState()
   @IndirectOptional private var currentStep: HostOperation?
@@ -39,7 +38,7 @@ struct HostPrerequisites: Sendable {
     if case .removing = phase { true } else { false }
   }
 
-  /// Starts the next step of the setup. `contents` is nil while the volume contents are unknown.
+  /// `contents` is nil while the volume contents are unknown.
   mutating func advanceSetup(
     _ setup: ContainerPodSetup, contents: VolumeContents?, _ context: inout PrerequisiteContext
   ) {

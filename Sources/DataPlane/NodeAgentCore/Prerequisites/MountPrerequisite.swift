@@ -27,7 +27,6 @@ struct MountPrerequisite: Sendable {
       + "CSI driver \(request.csi?.id.driver ?? "") and its external-attacher are running"
   }
 
-  /// Waits for the volume to be attached, and warns at intervals.
   mutating func awaitAttachment(of request: MountRequest, _ context: inout PrerequisiteContext) {
     if context.hasReached(attachmentWarningAt) {
       if attachmentWarningAt != nil, let problem = notMountedReason(of: request) {

@@ -22,7 +22,6 @@ struct PodPrerequisites: Sendable {
   private var files: [String: AttemptPrerequisite<VolumeEnvironmentFile.Contents>] = [:]
   /// The contents of the volumes, or why they are unavailable; nil if they must be computed again.
   private var contents: Result<VolumeContents, PodError>?
-  /// Why the last attempt to build each container's spec failed.
   private var specErrors: [String: WaitingReason] = [:]
 
   /// Must be called when the pod, or one of its ConfigMaps or Secrets, has changed.
@@ -30,7 +29,7 @@ struct PodPrerequisites: Sendable {
 
   // MARK: - Pod-level setup
 
-  /// Mounts the NFS and CSI volumes. `attachments` contains the CSI volumes that the node may use.
+  /// `attachments` contains the CSI volumes that the node may use.
   mutating func mountVolumes(
     _ requests: [MountRequest], attachments: [String: DesiredVolumeState.MountParameters],
     _ context: inout PrerequisiteContext
@@ -66,8 +65,7 @@ struct PodPrerequisites: Sendable {
     host.advanceTeardown(&context)
   }
 
-  /// Advances the setup of the sandbox, network, tokens and volumes. `sources` is nil until they
-  /// are read.
+  /// `sources` is nil until they are read.
   mutating func advanceSetup(
     _ setup: ContainerPodSetup, sources: ConfigSourceContents?, desiredState: DesiredPodState?,
     decodingContext: PodDecodingContext,
@@ -160,8 +158,7 @@ struct PodPrerequisites: Sendable {
 
   // MARK: - Containers
 
-  /// Advances the image pull for an attempt. Each attempt requests the image again, according to
-  /// its pull policy.
+  /// Each attempt requests the image again, according to its pull policy.
   mutating func fetchImage(
     for template: ContainerTemplate, attempt: Int, secrets: [Bytes],
     _ context: inout PrerequisiteContext
@@ -216,7 +213,6 @@ struct PodPrerequisites: Sendable {
     }
   }
 
-  /// Why containers cannot start, by container name.
   var waitingReasons: [String: WaitingReason] {
     images.compactMapValues(\.waitingReason).merging(specErrors) { image, _ in image }
       .merging(devices.compactMapValues(\.waitingReason)) { other, _ in other }

@@ -10,7 +10,6 @@ public struct EvictionSettings: Equatable, Sendable {
   public var softPeriods: [PressureSignal: Duration] = [:]
   /// A crossed threshold stays crossed until this much more is available.
   public var minimumReclaim: [PressureSignal: EvictionThreshold] = [:]
-  /// The longest grace period of a pod that is evicted for a soft threshold.
   public var podGraceSecondsMax = 0
   /// A pressure condition stays set for this long after its cause, so that it does not flap.
   public var transitionPeriod = Duration.seconds(300)

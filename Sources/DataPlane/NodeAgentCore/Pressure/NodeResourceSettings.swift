@@ -21,7 +21,7 @@ public struct NodeResourceSettings: Equatable, Sendable {
 
   public init() {}
 
-  /// Adds a reservation. Returns false if the amount is invalid.
+  /// Returns false if the amount is invalid.
   public mutating func addReservation(_ resource: Resource, _ amount: String) -> Bool {
     let scaled = resource == .cpu ? Quantity(amount).map { String($0.milliValue) } : amount
     guard let threshold = scaled.flatMap(EvictionThreshold.init) else { return false }
@@ -36,7 +36,6 @@ public struct NodeResourceSettings: Equatable, Sendable {
     (reserved[resource] ?? []).reduce(capacity) { max(0, $0 - $1.absoluteAmount(of: capacity)) }
   }
 
-  /// The PID limit of each pod, on a host that has `capacity` PIDs.
   public func podPIDLimit(capacity: Int64) -> Int64? {
     // The kernel rejects a limit above the largest possible PID.
     podPIDsMax.map { min($0.absoluteAmount(of: capacity), capacity) }.flatMap { $0 > 0 ? $0 : nil }

@@ -22,7 +22,6 @@ public enum PressureSignal: String, CaseIterable, Sendable {
   /// the image file system.
   public var isUsedByPods: Bool { self != .imageBytes && self != .imageInodes }
 
-  /// The resource's name in messages.
   var resource: String {
     switch self {
     case .memory: "memory"

@@ -5,7 +5,6 @@ import Objects
 /// The probe and hook state of all running containers of a pod.
 struct PodHealth: Sendable {
   private var containers: [String: ContainerHealth] = [:]
-  /// The `preStop` hooks that have been started.
   private var preStops: [String: PreStopHookState] = [:]
 
   private struct PreStopHookState: Sendable {
@@ -14,7 +13,6 @@ struct PodHealth: Sendable {
     var isDone = false
   }
 
-  /// The pod information that probes and hooks need.
   struct ProbedPod {
     let pod: Pod
     let desiredState: DesiredPodState?
@@ -22,7 +20,7 @@ struct PodHealth: Sendable {
     var isTerminating = false
   }
 
-  /// Updates the containers from the observed state. Returns the names of the newly running ones.
+  /// Returns the names of the newly running containers.
   mutating func update(_ observedState: ObservedPodState?, of pod: Pod?, at moment: ClockReading)
     -> [String]
   {
@@ -125,7 +123,7 @@ struct PodHealth: Sendable {
       purpose: purpose, action: action, address: target.address, timeout: .seconds(seconds))
   }
 
-  /// Handles the result of a call. Returns an event for a failure that users should see.
+  /// Returns an event for a failure that users should see.
   mutating func handleResult(_ call: ContainerCall, _ outcome: ContainerCallResult, now: Instant)
     -> EventMessage?
   {

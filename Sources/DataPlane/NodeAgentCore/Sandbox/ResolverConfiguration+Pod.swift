@@ -2,7 +2,6 @@ import JSON
 import DNS
 
 extension ResolverConfiguration {
-  /// Reads a core/v1 PodDNSConfig.
   init(_ reader: PodReader) throws(PodError) {
     self.init()
     servers = try reader["nameservers"].textList()

@@ -13,7 +13,6 @@ public struct Sandbox: Hashable, Sendable {
   /// so on.
   public var mounts: [BindMount] = []
 
-  /// Which processes a container sees.
   public enum ProcessVisibility: String, Sendable {
     case separate
     case shared

@@ -18,12 +18,10 @@ extension SandboxSpec {
     return fixed + addresses.map { Self.hostsFileLine($0, hostNames) }.joined() + aliasLines
   }
 
-  /// Returns /etc/hosts for a host-network pod.
   public func hostsFile(ofHost text: String) -> String {
     "# Kubernetes-managed hosts file (host network).\n" + text + aliasLines
   }
 
-  /// Returns the pod's resolv.conf, from its `dnsPolicy` and `dnsConfig`.
   public func resolverConfiguration(
     host: ResolverConfiguration, settings: NetworkSettings
   ) -> ResolverConfiguration {

@@ -15,7 +15,7 @@ extension AgentCore {
     var progress: NodeShutdownRequest.Progress?
   }
 
-  /// Applies the active shutdown request. Terminating pods still stop if it is canceled.
+  /// Terminating pods still stop if the request is canceled.
   mutating func handleShutdownRequest(_ request: NodeShutdownRequest?, _ context: inout StepContext)
   {
     guard request != shutdown?.request else { return }

@@ -3,7 +3,6 @@ import JSON
 
 /// A request to shut down a node.
 public struct NodeShutdownRequest: Hashable, Sendable {
-  /// Distinguishes this request from earlier ones.
   public let id: String
   /// The ID of the boot to shut down. The request is ignored in any other boot.
   public let boot: String

@@ -21,9 +21,7 @@ public struct NodeReport: Hashable, Sendable {
   var isShuttingDown = false
   /// The reason why the CNI plugins cannot set up pods; nil if they can, or are not used.
   public var networkProblem: String?
-  /// The reason why the node's disk cannot be written; nil if it can.
   public var diskProblem: String?
-  /// The last transition of each condition.
   var transitions: [String: ConditionTransition] = [:]
   public var isolation: IsolationSupport
   /// The port of the kubelet API; nil if the agent does not serve it.
@@ -31,7 +29,6 @@ public struct NodeReport: Hashable, Sendable {
   /// The node's pod CIDRs, IPv4 first; empty if they should not be routed.
   public var podRanges: [IPRange] = []
   public var images: [Image] = []
-  /// The numbers of devices, by resource.
   public var devices: [String: DeviceCount] = [:]
   /// The registered CSI drivers; nil until the initial registration has finished.
   public var csiDrivers: [CSIDriver]?
@@ -78,9 +75,7 @@ public struct NodeReport: Hashable, Sendable {
     public var runtime: String
     public var cgroupMode: String
     public var enforcedLimits: [String]
-    /// A human-readable reason why not all limits are enforced.
     public var enforcementError = ""
-    /// Why the node cannot run containers; nil if it can.
     public var containerSupportError: String?
 
     var unenforcedLimits: [String] { ["cpu", "memory"].filter { !enforcedLimits.contains($0) } }
@@ -206,7 +201,6 @@ public struct NodeReport: Hashable, Sendable {
     return entries.map { entry in .init { ($0.type, $0.address) = entry } }
   }
 
-  /// The conditions' states, by type.
   private var states: [(type: String, isTrue: Bool)] {
     let customConditions = [
       (Self.limitsUnenforcedCondition, !isolation.unenforcedLimits.isEmpty),
@@ -239,7 +233,6 @@ public struct NodeReport: Hashable, Sendable {
     return ("ControllersMissing", "\(unenforced) limits are not enforced" + cause)
   }
 
-  /// The reason why the node is not ready; nil if it is ready.
   private var notReadyMessage: String? {
     if isShuttingDown { return Self.shutdownMessage }
     return diskProblem

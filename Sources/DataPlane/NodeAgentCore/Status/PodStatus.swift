@@ -43,7 +43,6 @@ public struct PodStatus: Equatable, Sendable {
     public var allocated: ResourceLimits?
     public var resources: ContainerResources?
     public var state: State
-    /// The exit status of the previous attempt.
     public var lastExit: ContainerExit?
     public var restartCount: Int
     public var containerID: String

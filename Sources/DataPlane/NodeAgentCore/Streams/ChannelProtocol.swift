@@ -14,7 +14,6 @@ struct ChannelProtocol: Hashable, Sendable {
     /// Like `channels`, but as text: the number is a digit, and the rest is base64.
     case textChannels
     case spdy
-    /// SPDY, tunneled in WebSocket messages.
     case tunnelledSPDY
 
     /// Whether the client opens its streams. Otherwise they have fixed numbers from the start.

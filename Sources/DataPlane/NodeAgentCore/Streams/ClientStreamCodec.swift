@@ -11,7 +11,6 @@ struct ClientStreamCodec: Sendable {
   private var latestStream: UInt32 = 0
   private var hasSentClose = false
 
-  /// The results of one read.
   struct ReadResult {
     var events: [ClientStreamEvent] = []
     /// Responses at the transport level, such as to pings.

@@ -19,8 +19,7 @@ public enum StreamOperation: Equatable, Sendable {
   /// Connects to ports of the pod. SPDY clients specify them later.
   case portForward(ports: [UInt16])
 
-  /// The maximum number of ports. Each uses two channels, and the channel of a base64 message must
-  /// be an ASCII character.
+  /// Each port uses two channels, and the channel of a base64 message must be an ASCII character.
   private static let portsMax = 40
 
   public static func parseExec(in container: String, _ query: URLQuery) throws(AgentPortError)

@@ -56,7 +56,7 @@ public struct StreamSession: Sendable {
     }
   }
 
-  /// Negotiates a protocol from the request headers. The WebSocket handshake needs `sha1`.
+  /// The WebSocket handshake needs `sha1`.
   public init(
     _ purpose: StreamOperation, fields: HeaderFields, sha1: (Bytes) -> Bytes
   ) throws(AgentPortError) {

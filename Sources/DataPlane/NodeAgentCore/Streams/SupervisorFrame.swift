@@ -45,7 +45,7 @@ public enum SupervisorFrame: Equatable, Sendable {
   /// frame and ends the session, which has the same result.
   case kill
 
-  /// The maximum size of a payload. A reader rejects longer ones.
+  /// A reader rejects longer payloads.
   public static let payloadBytesMax = 4 << 20
 
   fileprivate enum Kind: UInt8 {
@@ -137,7 +137,6 @@ public struct SupervisorFrameReader: Sendable {
 
   public init() {}
 
-  /// Appends bytes, and returns the frames that they complete.
   public mutating func readFrames(_ bytes: Bytes) throws(Failure) -> [SupervisorFrame] {
     pending.write(bytes)
     var rest = pending.bytes

@@ -26,7 +26,7 @@ public struct WebSocketLogCodec: Sendable {
     WebSocketMessage(isText ? .text : .binary, isText ? Bytes(Base64.encode(part)) : part).encoded
   }
 
-  /// Processes the client's bytes. Only ping and close messages have an effect.
+  /// Only ping and close messages have an effect.
   public mutating func handleClientBytes(_ bytes: Bytes) -> (reply: Bytes, isLast: Bool) {
     var (input, reply) = (bytes, Bytes())
     do {

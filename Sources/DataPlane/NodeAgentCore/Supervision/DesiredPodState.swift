@@ -126,7 +126,6 @@ public struct ObservedPodState: Hashable, Sendable {
 public struct ObservedContainerState: Hashable, Sendable {
   public var name: String
   public var state: State
-  /// The exit status of the previous attempt.
   @IndirectOptional public var previous: ContainerExit?
   /// The runtime's ID for the last attempt; empty for a host process.
   public var runtimeID = ""

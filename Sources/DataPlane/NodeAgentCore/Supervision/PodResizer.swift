@@ -13,8 +13,7 @@ struct PodResizer: Sendable {
     var containers: [String: ContainerResources] = [:]
   }
 
-  /// The delay before a failed resize is retried. A limit below the current memory usage is
-  /// rejected, but may be accepted later.
+  /// A limit below the current memory usage is rejected, but may be accepted later.
   private static let retryDelay = Duration.seconds(5)
 
   mutating func planResize(

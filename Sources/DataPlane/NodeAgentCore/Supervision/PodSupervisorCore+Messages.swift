@@ -13,7 +13,6 @@ extension PodSupervisorCore {
     case startFailed(name: String, attempt: Int, message: String)
     /// The exit status is nil if the exit was not observed.
     case exited(name: String, ProcessExitStatus?)
-    /// The result of `resize`.
     case resized(failure: String?)
     /// The node is shutting down: stop all containers within this grace period, and then exit.
     case shutdown(graceMilliseconds: Int64)
@@ -31,7 +30,6 @@ extension PodSupervisorCore {
     /// Kill and remove everything of the container, including a spawn in progress. The value is the
     /// recorded process, if any.
     case cleanUp(name: String, ProcessIdentity?)
-    /// Apply these resources to the pod and to each running container.
     case resize(PodResources, containers: [String: ContainerResources])
     /// Deliver a `tick` no later than this time. Each step requests it again.
     case wake(at: Instant)
@@ -43,7 +41,6 @@ extension PodSupervisorCore {
   public enum RecoveredContainer: Hashable, Sendable {
     /// The recorded process is running, and is now monitored.
     case alive
-    /// The recorded process has exited with a known status.
     case exited(ProcessExitStatus)
     /// Leftovers that cannot be resumed, such as a container that was never recorded.
     case needsCleanup

@@ -17,7 +17,6 @@ public struct PodSupervisorCore: Core, Sendable {
   public private(set) var observedState: ObservedPodState
   public private(set) var desiredState: DesiredPodState?
   private var runningContainers: [String: RunningState] = [:]
-  /// The containers whose spawn is in progress.
   private var starting: [DesiredContainerState] = []
   /// The containers to unpause after this step's save.
   private var pendingUnpause: [String] = []

@@ -7,7 +7,6 @@ public struct UsageSample: Equatable, Sendable {
   public var containers: [RunningContainer: Counters]
 
   public struct Counters: Equatable, Sendable {
-    /// The cumulative CPU time.
     public var cpuTime: Duration
     /// The memory usage minus the inactive page cache.
     public var workingSetBytes: Int64

@@ -11,7 +11,6 @@ import Objects
 struct DesiredVolumeOperations: Sendable {
   /// The interval at which the operation of a ready volume is repeated to check its health.
   var checkInterval: Duration?
-  /// The CSI volumes that pods may mount.
   private(set) var usable: [String: DesiredVolumeState.MountParameters] = [:]
   /// The CSI volumes that may be staged. One that is no longer desired is released.
   var staged: Set<String> = []

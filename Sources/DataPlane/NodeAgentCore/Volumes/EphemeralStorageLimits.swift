@@ -7,7 +7,6 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
   /// All disk-backed emptyDir volumes.
   private var volumes: [NamedLimit] = []
   private var containers: [NamedLimit] = []
-  /// The limit for the whole pod.
   private var total: Quantity?
 
   private struct NamedLimit: Hashable, Sendable {
@@ -15,7 +14,6 @@ public struct EphemeralStorageLimits: Hashable, Sendable {
     let limit: Quantity?
   }
 
-  /// A part of the pod whose disk usage is measured.
   public enum StorageConsumer: Hashable, Sendable {
     case volume(String)
     /// The files that a container has written outside of volumes, and its logs.

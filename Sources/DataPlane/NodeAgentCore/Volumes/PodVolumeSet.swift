@@ -28,7 +28,6 @@ struct PodVolumeSet: Equatable, Sendable {
   private struct Volume: Hashable, Sendable {
     let name: String
     let source: PodVolumeSource
-    /// The name of the volume's PersistentVolumeClaim, if it has one.
     let claim: String?
     /// Whether the volume is read-only regardless of each container's mount.
     let isReadOnly: Bool
@@ -70,7 +69,6 @@ struct PodVolumeSet: Equatable, Sendable {
     }
   }
 
-  /// The volumes that are images.
   var images: [(volume: String, reference: String, policy: ImageRequest.ImagePullPolicy)] {
     volumes.compactMap { volume in
       if case .image(let reference, let policy) = volume.source {
@@ -89,7 +87,6 @@ struct PodVolumeSet: Equatable, Sendable {
     }
   }
 
-  /// The name of each volume's PersistentVolumeClaim, by volume name.
   var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
 
   init(_ pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
@@ -222,7 +219,7 @@ struct PodVolumeSet: Equatable, Sendable {
     return contents
   }
 
-  /// Returns the mounts of one container of the pod. `environment` expands `subPathExpr`.
+  /// `environment` expands `subPathExpr`.
   func volumeMounts(
     of container: PodReader, environment: inout VariableExpansion
   ) throws(PodError) -> [VolumeMount] {
@@ -237,7 +234,6 @@ struct PodVolumeSet: Equatable, Sendable {
     }
   }
 
-  /// Returns the block volumes of one container of the pod.
   func blockDeviceMounts(of container: PodReader) throws(PodError) -> [VolumeMount] {
     try container["volumeDevices"].list(atMost: Self.countMax).map { reader throws(PodError) in
       let volume = try volume(for: reader, isBlock: true)
@@ -248,7 +244,6 @@ struct PodVolumeSet: Equatable, Sendable {
     }
   }
 
-  /// Returns the volume that an entry of `volumeMounts` or `volumeDevices` names.
   private func volume(for entry: PodReader, isBlock: Bool) throws(PodError) -> Volume {
     let name = try entry["name"].requiredText()
     guard let volume = volumes.first(where: { $0.name == name }) else {

@@ -5,7 +5,6 @@ public struct VolumeContents: Hashable, Sendable {
   public var volumes: [Volume]
   /// The pod's `fsGroup`, which owns the files of its volumes.
   public var group: UInt32?
-  /// The signals to send after files change.
   public var signals: [VolumeChangeSignal] = []
 
   public struct Volume: Hashable, Sendable {
@@ -23,7 +22,6 @@ public struct VolumeContents: Hashable, Sendable {
     case disk
     /// An initially empty directory in memory.
     case memory(bytesMax: Int64?)
-    /// A hugetlbfs file system.
     case hugePages(pageBytes: Int64, bytesMax: Int64?)
     case host(HostPath)
     /// The read-only files of an image. The layers are ordered from bottom to top.
@@ -65,7 +63,6 @@ public struct HostPath: Hashable, Sendable {
   public var groupChange: GroupChangePolicy?
   /// The mount settings of a `local` PersistentVolume in the mode `Filesystem`.
   public var fileSystem: LocalMountSettings?
-  /// Whether it is a PersistentVolume in the mode `Block`.
   var isBlockVolume = false
 
   /// The mount settings of a `local` PersistentVolume, whose path is a directory or a block device.

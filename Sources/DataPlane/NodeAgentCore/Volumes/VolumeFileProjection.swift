@@ -10,14 +10,12 @@ enum VolumeFileProjection: Hashable, Sendable {
   case downward(FileInfo, item: JSONValue, field: String)
   case token(FileInfo, PodTokenRequest)
 
-  /// The path, mode and owner of one file.
   struct FileInfo: Hashable, Sendable {
     var path: String
     var mode: UInt32
     var owner: UInt32 = 0
   }
 
-  /// The entries of a ConfigMap or a Secret.
   struct SourceEntries: Hashable, Sendable {
     let source: ObjectKey
     let isOptional: Bool
@@ -31,8 +29,8 @@ enum VolumeFileProjection: Hashable, Sendable {
     let fileInfo: FileInfo
   }
 
-  /// Returns the files. Throws `.unavailable` if something is not available yet. `cache` holds
-  /// rendered files by field path.
+  /// Throws `.unavailable` if something is not available yet. `cache` holds rendered files by field
+  /// path.
   func projectedFiles(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
     fields: PodFieldResolver,

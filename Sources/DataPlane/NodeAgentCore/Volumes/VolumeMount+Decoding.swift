@@ -3,7 +3,6 @@ import JSON
 import Objects
 
 extension VolumeMount {
-  /// core/v1 RecursiveReadOnlyMode.
   private enum RecursiveReadOnlyMode: String {
     case disabled = "Disabled"
     case ifPossible = "IfPossible"

@@ -6,7 +6,6 @@ import NodeNetworkCore
 /// Advertises a node's routes through BIRD. It runs in the proxy, on the event loop's thread.
 public final class BGPSpeaker {
   private(set) var sessions = BGPSessions()
-  /// Called when the IP families that have an established session change.
   var onFamiliesChange: (Set<IPFamily>) -> Void = { _ in }
   private let settings: BGPSettings
   private let nodeAddresses: [IPAddress]
@@ -36,12 +35,11 @@ public final class BGPSpeaker {
 
   public static var isInstalled: Bool { BIRDProcess.daemon.executable != nil }
 
-  /// Stops the BIRD process of this thread's network namespace, and removes its files.
   public static func stopAndRemoveFiles() throws { try BIRDProcess().killAndRemoveFiles() }
 
   func apply(_ batch: NetworkChangeBatch) { routes.apply(batch) }
 
-  /// Advertises the current routes. Call this after the kernel has the rules for them.
+  /// Call this after the kernel has the rules for the routes.
   func advertiseRoutes() {
     let next = BIRDConfiguration(settings, nodeAddresses: nodeAddresses, routes: routes.ranges)
     guard next != desired else { return }

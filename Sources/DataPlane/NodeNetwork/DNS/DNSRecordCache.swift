@@ -20,7 +20,7 @@ final class DNSRecordCache {
     case throttled(LoopTimer)
   }
 
-  /// The minimum time between writes. Each write replaces the entire file.
+  /// Each write replaces the entire file.
   private static let writeInterval = Duration.seconds(5)
 
   init(

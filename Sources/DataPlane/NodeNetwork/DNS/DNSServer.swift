@@ -53,7 +53,7 @@ public final class DNSServer {
     upstreamTimer = loop.scheduleRepeating(every: Self.upstreamInterval, refreshUpstreams)
   }
 
-  /// Starts serving. `inherited` is the TCP listener of a server that this one replaces.
+  /// `inherited` is the TCP listener of a server that this one replaces.
   public func listen(inheriting inherited: consuming Socket?) throws(DNSStartError) {
     do {
       port = try DNSListener(
@@ -77,7 +77,7 @@ public final class DNSServer {
 
   public func renderMetrics() -> String { metrics.render(core) }
 
-  /// Applies record changes. The first call provides all records, which replace the cached ones.
+  /// The first call provides all records, which replace the cached ones.
   public func apply(_ changes: [NetworkChange]) {
     if hasListed {
       guard !changes.isEmpty else { return }

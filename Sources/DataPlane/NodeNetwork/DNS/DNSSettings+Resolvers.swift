@@ -4,10 +4,10 @@ import Linux
 
 /// The resolv.conf files that a name server reads: the host's and the pods'.
 extension DNSSettings {
-  /// The size limit of a resolv.conf. It is needed because a pod can write to its own file.
+  /// The limit is needed because a pod can write to its own resolv.conf.
   private static let resolverBytesMax = 16 << 10
 
-  /// Returns the current upstream servers. Excludes this server, which the host may also list.
+  /// Excludes this server, which the host may also list.
   func readUpstreams() -> [SocketAddress] {
     let all =
       switch upstreams {
@@ -19,7 +19,7 @@ extension DNSSettings {
     return all.filter { $0 != SocketAddress(address) }
   }
 
-  /// Reads a pod's resolv.conf. The result is not cached, because pod IPs are reused.
+  /// The result is not cached, because pod IPs are reused.
   func readResolver(ofPodAt address: IPAddress) -> ResolverConfiguration? {
     resolverDirectories.compactMap { Self.readResolverConfiguration(at: "\($0)/\(address)") }.first
   }

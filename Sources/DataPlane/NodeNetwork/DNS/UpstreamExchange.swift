@@ -30,7 +30,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
     query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomUInt64()))
   }
 
-  /// Sends the query. Calls `completion` once, in a later loop iteration.
+  /// Calls `completion` once, in a later loop iteration.
   func start(completion: @escaping (UpstreamAttempt.Outcome) -> Void) {
     self.completion = completion
     timers = [

@@ -64,7 +64,7 @@ struct ExternalDaemon: Sendable {
     return matching.sorted { $0.startTicks < $1.startTicks }.map(\.pid)
   }
 
-  /// Sends a signal to each process. After SIGKILL, waits for the process to exit.
+  /// After SIGKILL, waits for the process to exit.
   static func send(_ signal: Signal, to pids: [Int32]) throws(Errno) {
     for pid in pids {
       do throws(Errno) {

@@ -9,11 +9,10 @@ struct HAProxy: Sendable {
 
   typealias Failure = ExternalDaemon.Failure
 
-  /// The file that lists the listening ports.
   static let portsFile = "ports"
   private static let daemon = ExternalDaemon(name: "haproxy", package: "haproxy")
-  /// The maximum number of replaced processes. Each runs until its last connection closes, which
-  /// may never happen with WebSockets.
+  /// Each replaced process runs until its last connection closes, which may never happen with
+  /// WebSockets.
   private static let replacedProcessesMax = 64
 
   /// Refers to the haproxy processes of this thread's network namespace.

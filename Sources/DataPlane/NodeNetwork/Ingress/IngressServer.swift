@@ -25,7 +25,7 @@ public final class IngressServer {
   /// The most recently requested records, and the faults from the last successful update.
   private var records: [String: IngressRecord] = [:]
   private var faults: [String: [IngressFault]] = [:]
-  /// The timer for periodic checks. It runs only while the node has Ingresses.
+  /// It runs only while the node has Ingresses.
   private var checkTimer: RepeatingTimer?
   private var isProbing = false
 
@@ -55,7 +55,6 @@ public final class IngressServer {
     host.enqueue(.start)
   }
 
-  /// Kills the haproxy of this thread's network namespace, and removes its files.
   public static func removeHAProxy() throws(Errno) { try HAProxy().killAndRemoveFiles() }
 
   /// The ports that the haproxy of this thread's network namespace was last started with.
@@ -66,7 +65,7 @@ public final class IngressServer {
 
   public func apply(_ batch: NetworkChangeBatch) { host.enqueue(.batch(batch)) }
 
-  /// Stops the server. haproxy keeps serving, and the next proxy takes it over.
+  /// haproxy keeps serving, and the next proxy takes it over.
   public func close() {
     host.close()
     caller.close()

@@ -30,7 +30,7 @@ final class AnnouncerRunner {
     host.enqueue(.records(records))
   }
 
-  /// Stops announcing. The node's report is not deleted; it expires with its lease.
+  /// The node's report is not deleted; it expires with its lease.
   func close() {
     host.close()
     caller.close()

@@ -43,7 +43,6 @@ public final class LoadBalancerNodeComponent {
     updateAnnouncer()
   }
 
-  /// Sets the IP families for which the node reports an established BGP session.
   func setBGPFamilies(_ families: Set<IPFamily>) {
     bgpFamilies = families
     updateAnnouncer()

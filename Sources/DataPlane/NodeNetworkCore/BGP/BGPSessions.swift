@@ -2,7 +2,6 @@ public import Base
 
 /// The state of a node's BGP sessions.
 public struct BGPSessions: Equatable, Sendable {
-  /// The IP families that have at least one established session.
   public var establishedFamilies: Set<IPFamily> = []
   /// One message for each session that is down, or the reason why BIRD is not running.
   public var problems: [String]

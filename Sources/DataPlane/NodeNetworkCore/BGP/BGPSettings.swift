@@ -34,7 +34,7 @@ public struct BGPSettings: Hashable, Sendable {
 
   public var isEnabled: Bool { !peers.isEmpty }
 
-  /// Parses an AS number. The numbers 0, 23456 and 4294967295 are reserved (RFC 7607, 6793, 7300).
+  /// The numbers 0, 23456 and 4294967295 are reserved (RFC 7607, 6793, 7300).
   public static func parseASNumber(_ text: String) -> UInt32? {
     guard let number = UInt32(text), ![0, 23456, UInt32.max].contains(number) else { return nil }
     return number

@@ -15,7 +15,6 @@ struct CacheFile {
     Bytes(joining: [header, encodeBlock(entries.lazy.map { ($0.key, $0.value) })])
   }
 
-  /// Returns a block to append to a file.
   static func encodeBlock(_ entries: some Sequence<(Bytes, Bytes)>) -> Bytes {
     var body = ByteBuffer()
     for (key, value) in entries {

@@ -32,7 +32,6 @@ public struct DNSRequest: Hashable, Sendable {
   let question: Question
   /// The lookup whose answer is needed next.
   private(set) var lookup: DNSLookup
-  /// The aliases that lead from the question to the lookup.
   private var aliases: [ResourceRecord] = []
   private var searchNames: ArraySlice<DomainName> = []
   /// The answer to the original question. Set when search list expansion starts.

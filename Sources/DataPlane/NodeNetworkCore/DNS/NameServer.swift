@@ -22,7 +22,6 @@ public struct NameServer {
     case received(Bytes, from: DNSClient)
     /// The result of `readResolver`. The configuration is empty if the client is not a known pod.
     case resolverRead(DNSRequest, ResolverConfiguration)
-    /// The result of `forward`.
     case attemptEnded(UpstreamAttempt, UpstreamAttempt.Outcome)
     case upstreamsChanged([String])
     case stubDomainAdded(DomainName, servers: [String])

@@ -48,7 +48,7 @@ public struct BackendChecks: Sendable {
       })
   }
 
-  /// Records a round. Each tested endpoint has the reason for its failure, or nil.
+  /// Each tested endpoint has the reason for its failure, or nil.
   public mutating func recordResults(_ results: [IngressRoute.Backend: [(IPEndpoint, String?)]]) {
     let earlier = exchange(&failures, with: [:])
     for (backend, tests) in results where tests.allSatisfy({ $1 != nil }) {

@@ -18,13 +18,11 @@ public struct HAProxyFiles {
   public static let proxySocket = "\(jail)/proxy.sock"
   /// The command that prints a record's name and a message for each invalid pattern.
   public static let patternsCommand = "show invalid-patterns"
-  /// The environment variable that holds the path of haproxy's admin socket.
   public static let socketVariable = "ADMIN_SOCKET"
   /// The maximum number of hosts that are excluded from a wildcard certificate. This many names of
   /// maximum length fit on one line of haproxy's certificate list.
   private static let exceptionsMax = 250
 
-  /// `clusterRanges` are the ranges of pod and Service IPs.
   public init(
     _ table: RouteTable, endpoints: BackendEndpoints, hasIPv6: Bool, clusterRanges: [IPRange]
   ) {

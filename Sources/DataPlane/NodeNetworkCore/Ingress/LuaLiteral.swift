@@ -3,7 +3,7 @@ import JSON
 
 /// Writes data as a Lua table. Strings escape every byte except letters, digits and `-._/*`.
 enum LuaLiteral {
-  /// The maximum nesting depth of a table. Routes nest less deeply, and Lua fails at 200 levels.
+  /// Routes nest less deeply, and Lua fails at 200 levels.
   private static let depthMax = 12
 
   static func text(of value: JSONValue, depth: Int = 0) -> String {

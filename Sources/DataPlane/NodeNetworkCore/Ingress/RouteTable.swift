@@ -16,7 +16,6 @@ public struct RouteTable: Equatable, Sendable {
   /// them.
   private var additionalListeners: [IngressListener: [String]] = [:]
 
-  /// The settings of the record that a route belongs to.
   struct OwnerSettings: Equatable {
     let policy: IngressPolicy
     let redirectsToHTTPS: Bool

@@ -26,7 +26,6 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
   /// member.
   private static let storeTimeout = Duration.seconds(15)
 
-  /// An Ethernet device of the host, with one of its networks.
   public struct Link: Hashable, Sendable {
     public let index: UInt32
     let macAddress: [UInt8]
@@ -47,10 +46,8 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    /// All load balancer records in the store.
     case records([IPAddress: BalancerRecord])
     case links([Link])
-    /// The IP families for which the node has an established BGP session.
     case bgpFamilies(Set<IPFamily>)
     case frame(EthernetFrame, link: UInt32)
     case store(StoreEvent)

@@ -14,7 +14,6 @@ struct NFTSetContents: Sendable {
 
   func contains(_ element: NFTElement, in set: NFTSet) -> Bool { counts[set.name]?[element] != nil }
 
-  /// Increments (1) or decrements (-1) the reference counts of the elements.
   mutating func adjustReferenceCounts(_ delta: Int, _ elements: [NFTElement], in set: NFTSet) {
     for element in elements { adjustReferenceCount(delta, element, in: set) }
   }

@@ -102,9 +102,7 @@ struct PolicyRules: Sendable {
 }
 
 extension NetworkPolicy.Direction {
-  /// The packet field that holds the address of the isolated pod.
   var subject: NFTField { self == .ingress ? .destinationAddress : .sourceAddress }
 
-  /// The packet field that holds the address of the peer.
   var peer: NFTField { self == .ingress ? .sourceAddress : .destinationAddress }
 }

@@ -21,7 +21,6 @@ struct PolicyTable: Sendable {
   /// The layout as of the last `takeChanges`.
   private(set) var layout: NFTLayout
 
-  /// The origin of a pod's data.
   enum PodSource: Hashable, Sendable {
     case store(name: String)
     /// The pod runs on this node.

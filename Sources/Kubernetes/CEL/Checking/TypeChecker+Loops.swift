@@ -11,7 +11,7 @@ extension TypeChecker {
       "optMap": [2: (.mapOptional, 1)], "optFlatMap": [2: (.flatMapOptional, 1)],
     ]
 
-  /// Checks a comprehension macro. Returns nil if the call is not one.
+  /// Returns nil if the call is not a comprehension macro.
   mutating func checkComprehension(
     _ name: String, over target: SyntaxNode, _ arguments: [SyntaxNode]
   ) -> TypedNode? {

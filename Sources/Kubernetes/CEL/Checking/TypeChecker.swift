@@ -67,7 +67,6 @@ struct TypeChecker {
 
   // MARK: - Names and fields
 
-  /// Resolves a variable or a type with a qualified name.
   private mutating func resolveQualifiedName(_ syntax: SyntaxNode) -> TypedNode? {
     guard let name = syntax.dottedName, !isLocal(name) else { return nil }
     return resolveName(name)

@@ -22,7 +22,6 @@ struct FormatString {
         "f": ("fixed-point", [.double], "doubles"), "e": ("scientific", [.double], "doubles"),
       ]
 
-    /// Returns an error message if the clause does not accept an argument of this type.
     func typeError(to type: CELType) -> String? {
       guard let rule = Self.rules[verb], type != .dyn, !rule.types.contains(type) else {
         return nil
@@ -46,7 +45,7 @@ struct FormatString {
       }
     }
 
-    /// Formats a double. Kubernetes writes the exponent as a superscript: 1.5×10⁰³.
+    /// Kubernetes writes the exponent as a superscript: 1.5×10⁰³.
     private func formattedText(of number: Double) -> String {
       guard verb == "e", number.isFinite else { return GoFloat.fixed(number, precision: precision) }
       let parts = GoFloat.scientific(number, precision: precision).split(byte: "e")

@@ -4,12 +4,12 @@ import Base
 private struct IPAddressValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "net.IP"
 
-  /// The address bits. An IPv4 address uses the highest 32.
+  /// An IPv4 address uses the highest 32 bits.
   var bits: UInt128
   let isV6: Bool
 
-  /// Parses an address. Zones, leading zeros and IPv4-mapped IPv6 addresses are rejected, because
-  /// programs interpret them differently.
+  /// Zones, leading zeros and IPv4-mapped IPv6 addresses are rejected, because programs interpret
+  /// them differently.
   init(_ text: String) throws(CELRuntimeError) {
     if let address = IPv4Address(canonical: text) {
       (bits, isV6) = (UInt128(address.bits) << 96, false)

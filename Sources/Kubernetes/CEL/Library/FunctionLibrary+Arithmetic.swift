@@ -1,7 +1,7 @@
 import Base
 
 extension FunctionLibrary {
-  /// Adds `+`, `-`, `*`, `/` and `%`. Overflow is an error, except for doubles.
+  /// Overflow is an error, except for doubles.
   mutating func addArithmeticOperators() {
     for type in [CELType.int, .uint] {
       addIntegerOperator("_+_", [type, type], type) { $0 + $1 }

@@ -55,7 +55,6 @@ private struct AuthorizationDecision: OpaqueValue {
 }
 
 extension CELType {
-  /// The type of the variable `authorizer`.
   public static let authorizer = QueryBuilder<InitialStage>.type
   /// The type of the variable `authorizer.requestResource`.
   public static let resourceCheck = QueryBuilder<ResourceStage>.type
@@ -81,7 +80,7 @@ extension FunctionLibrary {
     return library
   }()
 
-  /// The cost of a check. As in Kubernetes, an expression's budget allows two checks.
+  /// As in Kubernetes, an expression's budget allows two checks.
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizerFunctions() {

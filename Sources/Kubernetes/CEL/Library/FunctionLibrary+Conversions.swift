@@ -63,7 +63,7 @@ extension FunctionLibrary {
       .duration, errorMessage: "invalid duration argument", Value.init(goDuration:))
   }
 
-  /// Adds the conversion from a string. A constant is converted at compile time.
+  /// A constant is converted at compile time.
   private mutating func addStringConversion(
     _ type: CELType, errorMessage: String? = nil, _ parse: @escaping @Sendable (String) -> Value?
   ) {

@@ -1,5 +1,5 @@
 extension FunctionLibrary {
-  /// Adds the functions for optional values. The checker implements `or` and `orValue`.
+  /// The checker implements `or` and `orValue`.
   mutating func addOptionalFunctions() {
     addFunction("optional.of", [.first], .optional(.first), resultSize: .likeFirst) {
       .optional($0[0])

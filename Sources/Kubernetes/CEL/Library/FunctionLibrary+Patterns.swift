@@ -2,7 +2,6 @@ import Base
 import Regex
 
 extension FunctionLibrary {
-  /// Adds `matches`, `find` and `findAll`.
   mutating func addRegexFunctions() {
     for name in ["matches", ".matches"] {
       addRegexFunction(name, .bool) { .bool($0.matches(in: $1.bytesValue(0))) }
@@ -25,7 +24,7 @@ extension FunctionLibrary {
     }
   }
 
-  /// Adds a regular expression function. A constant pattern is compiled only once.
+  /// A constant pattern is compiled only once.
   private mutating func addRegexFunction(
     _ name: String, extraParameters: [CELType] = [], _ result: CELType,
     _ search: @escaping @Sendable (Pattern, Arguments) -> Value

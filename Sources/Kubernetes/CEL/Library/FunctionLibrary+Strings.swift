@@ -104,7 +104,7 @@ extension FunctionLibrary {
     }
   }
 
-  /// Adds `split`, `replace` and `join`. A negative or missing limit means no limit.
+  /// A negative or missing limit means no limit.
   private mutating func addSplitReplaceJoin() {
     let twoPasses: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: 2 * $0[0]) }
     @Sendable func limitArgument(_ index: Int, _ arguments: Arguments) -> Int {

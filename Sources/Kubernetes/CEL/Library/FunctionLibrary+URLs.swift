@@ -67,7 +67,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
     }.joined()
   }
 
-  /// The query parameters. Malformed pairs are skipped.
+  /// Malformed pairs are skipped.
   var parameters: Value {
     var values: [String: [Value]] = [:]
     for pair in query.split(byte: "&") where !pair.contains(";") {
@@ -92,7 +92,6 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
 }
 
 extension FunctionLibrary {
-  /// Returns the reason that a string is not a valid URL, or nil if it is valid.
   static func validationError(forURL text: String) -> String? {
     do {
       _ = try URLValue(text)

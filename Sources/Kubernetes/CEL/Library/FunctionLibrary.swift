@@ -33,8 +33,7 @@ public struct FunctionLibrary: Sendable {
 
   subscript(name: String) -> [Overload]? { overloads[name] }
 
-  /// Adds a function. A name that starts with a dot declares a method of the first parameter:
-  /// `a.size()`.
+  /// A name that starts with a dot declares a method of the first parameter: `a.size()`.
   mutating func addFunction(
     _ name: String, _ parameters: [CELType], _ result: CELType,
     cost: @escaping Overload.SizeFunction = { _ in 1 },
@@ -102,7 +101,6 @@ struct Overload: Sendable {
   var specializer: Specializer?
   var body: Body
 
-  /// The upper bound on the size of the result.
   enum ResultSize: Sendable {
     case unknown, likeFirst, itemOfFirst, sum
     /// The result is the parts of a split string, or the string joined from a list.
@@ -129,7 +127,6 @@ struct Overload: Sendable {
     }
   }
 
-  /// Returns the result type, or nil if arguments of these types do not match.
   func resultType(for arguments: [CELType]) -> CELType? {
     var bindings: [String: CELType] = [:]
     guard arguments.count == parameters.count,

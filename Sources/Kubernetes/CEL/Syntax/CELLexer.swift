@@ -33,7 +33,7 @@ struct CELLexer {
     "\\": 92, "`": 96,
   ]
 
-  /// Returns the tokens of an expression. The last one is `end`.
+  /// The last token is `end`.
   static func tokens(of text: String) throws(Issue) -> [CELToken] {
     var lexer = CELLexer(scalars: Array(text.unicodeScalars))
     guard lexer.scalars.count <= lengthMax else {

@@ -6,7 +6,7 @@ struct CELParser {
   private var position = 0
   private var depth = 0
 
-  /// The maximum tree height. It is needed because all later phases recurse over the tree.
+  /// The limit is needed because all later phases recurse over the tree.
   private static let heightMax = 100
   /// The binary operators, from lowest to highest precedence.
   private static let precedenceLevels = [

@@ -3,7 +3,6 @@ import Base
 /// A version in the format of Semantic Versioning 2.0.0. Build metadata does not affect its order.
 public struct SemanticVersion: OpaqueValue, Comparable {
   public static let typeName = "kubernetes.Semver"
-  /// The major, minor and patch numbers.
   let numbers: [Int64]
   private let prerelease: [PrereleaseIdentifier]
 

@@ -3,7 +3,7 @@ import Base
 public import JSON
 
 extension Value {
-  /// Converts the value to JSON. Throws for a value that JSON cannot represent.
+  /// Throws for a value that JSON cannot represent.
   public func json() throws(CELRuntimeError) -> JSONValue {
     switch self {
     case .null, .optional(nil): return .null

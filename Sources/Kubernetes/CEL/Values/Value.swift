@@ -83,7 +83,6 @@ public indirect enum Value: Sendable {
     }
   }
 
-  /// The number of nested lists, maps and optionals.
   var depth: Int {
     switch self {
     case .list(let list): list.depth

@@ -13,7 +13,7 @@ public protocol AddOnService: AnyObject {
   /// either.
   func requiredPermissions(for request: HTTPRequest) -> [AccessPermission]
 
-  /// Handles an authorized call. It may respond immediately or later.
+  /// The service may respond immediately or later.
   func serve(_ call: AddOnCall)
 }
 

@@ -11,13 +11,12 @@ public struct IngressRecord: Hashable, Sendable {
   public var redirectsToHTTPS = false
   public var ports = ListenPorts()
   public var policy = IngressPolicy()
-  /// The listeners of a Gateway.
   public var listeners: [IngressListener] = []
 
   /// The contents of a TLS Secret, and the hosts that it is served for.
   public struct Certificate: Hashable, Sendable {
     public let secret: String
-    /// The hosts. An empty name matches all hosts that have no certificate of their own.
+    /// An empty name matches all hosts that have no certificate of their own.
     public var hosts: [String]
     /// The certificate chain. Like the key, it is in Base64, as in the Secret.
     public let chain: String

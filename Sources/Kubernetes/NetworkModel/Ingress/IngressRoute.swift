@@ -51,7 +51,6 @@ public struct IngressRoute: Hashable, Sendable {
     }
   }
 
-  /// A backend and its share of the route's requests.
   public struct Target: Hashable, Sendable {
     /// Nil if the reference is invalid. Requests for this target then fail.
     public let backend: Backend?
@@ -62,7 +61,6 @@ public struct IngressRoute: Hashable, Sendable {
     }
   }
 
-  /// One port of a Service.
   public struct Backend: Hashable, Sendable {
     public let service: ServiceName
     /// The port's name in EndpointSlices. A Service's only port may have an empty name.
@@ -89,7 +87,6 @@ public struct IngressRoute: Hashable, Sendable {
     }
   }
 
-  /// The protocol of a backend's endpoints.
   public enum Scheme: String, Sendable {
     case http, h2c, https, h2
   }

@@ -8,7 +8,6 @@ public struct BalancerReport: Equatable, Sendable {
   public var networks: [IPRange]
   /// The addresses that the node announces, each with the term in which it acquired the address.
   public var held: [IPAddress: Int64]
-  /// The IP families for which the node has an established BGP session.
   public var bgpFamilies: Set<IPFamily> = []
 
   public init(networks: [IPRange] = [], held: [IPAddress: Int64] = [:]) {
@@ -18,7 +17,7 @@ public struct BalancerReport: Equatable, Sendable {
 
   public static func storeKey(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/balancer") }
 
-  /// Parses a stored report. Invalid members are ignored.
+  /// Invalid members are ignored.
   public init(_ json: JSONObject) {
     self.init(networks: (json["networks"]?.array ?? []).compactMap { IPRange($0.string ?? "") })
     for member in json["held"]?.object?.members ?? [] {

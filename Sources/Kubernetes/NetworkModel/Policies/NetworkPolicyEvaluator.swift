@@ -7,7 +7,6 @@ public struct NetworkPolicyEvaluator: Sendable {
   private let policies: [NetworkPolicy]
   private let namespaces: [String: [String: String]]
 
-  /// One end of a connection.
   public struct ConnectionEnd: Sendable {
     let address: IPAddress
     let pod: PolicyPod?

@@ -53,7 +53,7 @@ public struct EndpointsRecord: Hashable, Sendable {
 // MARK: - Conversion from the API object
 
 extension EndpointsRecord {
-  /// Reads a discovery/v1 EndpointSlice. Missing fields get the API's defaults.
+  /// Missing fields get the API's defaults.
   public init(_ slice: JSONObject) {
     let slice = DiscoveryV1.EndpointSlice(slice)
     ports = slice.ports.compactMap { NamedPort(CoreV1.ServicePort($0.json)) }

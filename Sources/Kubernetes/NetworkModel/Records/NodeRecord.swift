@@ -23,7 +23,6 @@ public struct NodeRecord: Hashable, Sendable {
     self.zone = zone
   }
 
-  /// Reads a core/v1 Node.
   public init(_ node: JSONObject) {
     let node = CoreV1.Node(node)
     let ranked = ["InternalIP", "ExternalIP"].flatMap { type in

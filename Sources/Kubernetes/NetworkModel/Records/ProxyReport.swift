@@ -40,7 +40,7 @@ public struct ProxyReport: Equatable, Sendable {
 
   // MARK: - JSON
 
-  /// Parses a stored report. Invalid members are ignored.
+  /// Invalid members are ignored.
   public init(_ json: JSONObject) {
     mode = json["mode"]?.string ?? ""
     failure = json["failure"]?.string

@@ -6,7 +6,6 @@ import Objects
 public struct ServiceRecord: Hashable, Sendable {
   /// At most one of each family, IPv4 first. Headless and ExternalName Services have none.
   public var clusterIPs: [IPAddress]
-  /// The name for which a Service of type ExternalName is an alias.
   public var externalName: String?
   public var ports: [NamedPort]
   /// The `externalIPs`, and the IPs of a load balancer that forwards packets unchanged. IPv4
@@ -26,14 +25,13 @@ public struct ServiceRecord: Hashable, Sendable {
   public var isProxied = true
   /// The creation time, in seconds since 1970. The older Service wins an address conflict.
   public var creationSeconds: UInt64 = 0
-  /// The traffic weights. If nil, all endpoints are equally likely.
+  /// If nil, all endpoints are equally likely.
   public var weights: TrafficWeights?
   /// Whether the Service has two cluster IPs, and `spec.clusterIP` is the IPv6 one.
   public var prefersIPv6 = false
 
   public enum TrafficPolicy: UInt8, Sendable {
     case cluster = 0
-    /// A node uses only the endpoints that run on it.
     case local = 1
   }
 
@@ -58,7 +56,7 @@ public struct ServiceRecord: Hashable, Sendable {
 // MARK: - Conversion from the API object
 
 extension ServiceRecord {
-  /// Reads a core/v1 Service. Missing fields get the API's defaults.
+  /// Missing fields get the API's defaults.
   public init(_ json: JSONObject) {
     let service = CoreV1.Service(json)
     let (meta, spec) = (service.metadata, service.spec)

@@ -96,7 +96,7 @@ private struct SelectorParser {
     }
   }
 
-  /// Parses a label value. A missing value is the empty string.
+  /// A missing value is the empty string.
   private mutating func parseValue() throws(LabelSelectorError) -> String {
     guard case .word(let text) = next else {
       guard next == .end || next == .symbol(",") else {

@@ -6,7 +6,6 @@ public struct LabelSelector: Hashable, Sendable {
   /// The requirements, sorted by key, all of which must match. Nil selects nothing.
   private let requirements: [Requirement]?
 
-  /// A condition on one label.
   public struct Requirement: Hashable, Sendable {
     public let key: String
     public let condition: Condition
@@ -36,7 +35,6 @@ public struct LabelSelector: Hashable, Sendable {
 
   /// The selector that matches nothing, which is the meaning of a missing selector.
   public static let nothing = LabelSelector(requirements: nil)
-  /// The selector that matches everything, because it has no requirements.
   public static let everything = LabelSelector([])
 
   private init(requirements: [Requirement]?) {
@@ -53,7 +51,7 @@ public struct LabelSelector: Hashable, Sendable {
     self.init(matchLabels.map { Requirement($0.key, .equals($0.value)) })
   }
 
-  /// Parses a meta/v1 LabelSelector. A missing or null selector selects nothing.
+  /// A missing or null selector selects nothing.
   public init(json: JSONValue?) throws(LabelSelectorError) {
     guard let json, !json.isNull else {
       self = .nothing
@@ -79,13 +77,12 @@ public struct LabelSelector: Hashable, Sendable {
     self.init(requirements)
   }
 
-  /// Reads a field of an object. An absent or invalid selector selects nothing.
+  /// An absent or invalid selector selects nothing.
   public init(_ selector: MetaV1.LabelSelector?) {
     self = (try? LabelSelector(json: selector?.value)) ?? .nothing
   }
 
   public var isNothing: Bool { requirements == nil }
-  /// Whether the selector matches everything, because it has no requirements.
   public var isEverything: Bool { requirements?.isEmpty ?? false }
 
   /// The labels that every selected object has, each with its allowed values.

@@ -11,7 +11,6 @@ public struct CSIVolumeID: Hashable, Sendable {
     (self.driver, self.handle) = (driver, handle)
   }
 
-  /// Returns nil for a volume of another type.
   public init?(_ spec: CoreV1.PersistentVolumeSpec) {
     guard let source = spec.csi else { return nil }
     self.init(driver: source.driver, handle: source.volumeHandle)

@@ -9,7 +9,6 @@ public enum DesiredVolumeState: Hashable, Sendable {
   /// Keep the volume mounted, with at least this size. A missing volume is not recreated, because
   /// an empty volume would hide the data loss.
   case retain(bytes: Int64)
-  /// Delete the volume with its data.
   case delete
   /// Delete the volume, but retain its data for a while. `claim` is an identifier from
   /// `VolumeRecovery`. A node of an earlier release reads this as `delete`.

@@ -4,9 +4,7 @@ public import JSON
 public final class NodeSummary: Sendable {
   /// `spec.unschedulable`: the node is cordoned.
   public let isUnschedulable: Bool
-  /// Whether the Ready condition is True.
   public let isReady: Bool
-  /// The taints, in the order of `spec.taints`.
   public let taints: [Taint]
   /// The total resources that pods may request: `status.allocatable`, or `status.capacity` if that
   /// is not set.

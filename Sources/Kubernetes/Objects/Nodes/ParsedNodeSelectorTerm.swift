@@ -23,7 +23,6 @@ public struct ParsedNodeSelectorTerm: Hashable, Sendable {
 }
 
 extension ParsedNodeSelectorTerm {
-  /// core/v1 NodeSelectorRequirement.
   private struct Requirement: Hashable, Sendable {
     let key: String
     let relation: Relation?

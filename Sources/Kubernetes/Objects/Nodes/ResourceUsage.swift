@@ -114,7 +114,7 @@ public struct NodeUsage: Hashable, Sendable {
     self.pods = Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
   }
 
-  /// Parses the usage. Invalid pods are skipped.
+  /// Invalid pods are skipped.
   public init?(_ json: JSONValue) {
     guard let window = UsageWindow(of: json), let total = ResourceUsage(json["usage"]),
       let pods = json["pods"]?.array

@@ -39,7 +39,7 @@ public struct Taint: Hashable, Sendable {
 
 /// A pod's toleration of node taints (core/v1 Toleration).
 public struct Toleration: Equatable, Sendable {
-  /// The taint key. With the Exists operator, an empty key matches any key.
+  /// With the Exists operator, an empty key matches any key.
   public let key: String
   public let value: String
   /// Whether the operator is Exists, which matches any value.

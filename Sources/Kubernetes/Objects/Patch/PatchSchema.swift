@@ -13,14 +13,12 @@ struct PatchSchema {
   private let form: Form
   private let schema: Schema
 
-  /// How one member merges.
   struct MemberSchema {
     /// The schema of the member if it is an object, or of each element if it is a list.
     let shape: PatchSchema
     let strategy: FieldSchema.PatchStrategy
     let mergeKey: String?
 
-    /// Whether a list is merged element by element.
     var mergesList: Bool { strategy.merges }
   }
 

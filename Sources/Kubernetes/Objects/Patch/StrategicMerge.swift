@@ -92,7 +92,6 @@ public enum StrategicMerge {
     return elements
   }
 
-  /// Removes the members that `$retainKeys` does not list.
   private static func applyRetainKeys(
     of patch: JSONObject, in target: inout JSONObject
   ) throws(StrategicMergeError) {
@@ -105,7 +104,6 @@ public enum StrategicMerge {
     target.removeAll { !retained.contains(.string($0.name)) }
   }
 
-  /// Merges one list element by element.
   private struct ListMerger {
     let name: String
     let field: PatchSchema.MemberSchema

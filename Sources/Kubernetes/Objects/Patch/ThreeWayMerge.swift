@@ -60,7 +60,6 @@ public enum ThreeWayMerge {
     patch[PatchDirective.retainKeys] = .array(retained.sorted().map { .string($0) })
   }
 
-  /// Computes the patch for one list that is merged element by element.
   private struct ListDifference {
     let original: [JSONValue]
     let modified: [JSONValue]

@@ -11,7 +11,6 @@ public enum ProtobufObjectError: Error, Equatable, Sendable {
   case unknownKind(apiVersion: String, kind: String)
   /// A field has an invalid value for its type, such as an out-of-range time or invalid JSON.
   case badValue(field: String)
-  /// Objects are nested deeper than `ProtobufReader.depthMax`.
   case tooDeep
   /// The object would have millions of members.
   case tooManyValues
@@ -74,7 +73,6 @@ public enum ProtobufObject {
     return wrapInEnvelope(raw, apiVersion: apiVersion, kind: kind)
   }
 
-  /// Wraps a message in the envelope that identifies its kind.
   public static func wrapInEnvelope(_ raw: Bytes, apiVersion: String, kind: String) -> Bytes {
     var meta = ByteBuffer()
     meta.write(string: apiVersion, field: 1)

@@ -83,7 +83,7 @@ enum SpecialTypeCodec {
     return isText ? .string(text) : .number(JSONNumber(Int64(number)))
   }
 
-  /// Decodes a time. An empty message, or a time that RFC 3339 cannot represent, becomes null.
+  /// An empty message, or a time that RFC 3339 cannot represent, becomes null.
   private static func decodeTime(_ bytes: Bytes, isMicro: Bool) throws(ProtobufError) -> JSONValue {
     guard !bytes.isEmpty else { return .null }
     let seconds = try decodeInteger(bytes, field: 1)
@@ -191,7 +191,6 @@ enum SpecialTypeCodec {
     return remainder < 0 ? quotient - 1 : quotient
   }
 
-  /// Returns the fractional seconds of an RFC 3339 time, in nanoseconds.
   private static func fractionalNanoseconds(of text: String) -> Int64 {
     guard let point = text.firstIndex(of: ".") else { return 0 }
     let digits = text[text.index(after: point)...].prefix { $0.isASCII && $0.isNumber }.prefix(9)

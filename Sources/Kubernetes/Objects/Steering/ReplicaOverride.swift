@@ -16,7 +16,6 @@ public struct ReplicaOverride: Equatable, Sendable {
   /// The hash of a rejected template. The rollout is failed while it is the Deployment's template.
   public var rejected: String?
 
-  /// The Deployment annotation that holds the override.
   public static let annotation = "keelson.dev/steering"
   /// The annotation that the user sets. The core ignores its value.
   public static let strategyAnnotation = "keelson.dev/strategy"

@@ -48,7 +48,7 @@ public struct EmptyFieldRemover: Sendable {
     }
   }
 
-  /// Returns the object without its empty fields. Unknown fields are kept.
+  /// Unknown fields are kept.
   public static func removingEmptyFields(from object: JSONObject, of kind: Kind) -> JSONObject {
     let position = kubernetes.schema.typeIndex(of: kind)
     return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object

@@ -7,11 +7,9 @@ public final class FieldSchema: Sendable {
   public let wire: WireLocation
   /// The protobuf type, if `type` does not determine it.
   public let wireType: String?
-  /// OpenAPI's `required`.
   public let isRequired: Bool
   /// Whether the field is a pointer in Go, so that missing differs from zero.
   public let isPointer: Bool
-  /// Whether JSON omits the field when it is zero or empty.
   public let omitsEmpty: Bool
   /// Whether JSON leaves out a struct that is zero (Go's `omitzero`).
   public let omitsZero: Bool
@@ -82,6 +80,5 @@ public indirect enum FieldType: Equatable, Sendable {
   /// A type of the schema, by its name.
   case object(String)
   case list(FieldType)
-  /// A map with string keys.
   case map(FieldType)
 }

@@ -105,9 +105,7 @@ public final class TypeSchema: Sendable {
     case microTime
     /// A Go duration, such as `1m30s`.
     case duration
-    /// Any value at all.
     case any
-    /// An object with any members.
     case anyObject
     case schemaOrSchemas
     case schemaOrBoolean
@@ -132,10 +130,9 @@ public final class TypeSchema: Sendable {
     }
   }
 
-  /// The field of exactly this name.
   public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
 
-  /// Returns a field's index in `fields`. For so few names, this is faster than hashing.
+  /// For so few names, a linear search is faster than hashing.
   func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasSameBytes(of: name) } }
 
   /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.

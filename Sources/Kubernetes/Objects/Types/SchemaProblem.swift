@@ -14,7 +14,6 @@ public struct SchemaProblem: Error, Equatable, Sendable {
     /// A string has the wrong format for its type. `text` is Kubernetes' error message.
     case malformed(expected: String, found: String, text: String)
     case missing(expected: String)
-    /// A string is not one of the field's allowed values.
     case unsupported(found: String, allowed: [String])
   }
 

@@ -6,7 +6,6 @@ public import JSON
 public struct SchemaValidator {
   private let schema: Schema
   private let requiresFields: Bool
-  /// Whether only decoding errors are reported.
   private let onlyDecodes: Bool
   private let problemsMax: Int
   private var problems: [SchemaProblem] = []

@@ -157,7 +157,6 @@ enum AutoscalerVersionConverter {
     return result
   }
 
-  /// Returns an annotation's value as JSON, or nil if it is missing or invalid.
   private static func annotation(_ name: String, of object: JSONObject) -> JSONValue? {
     guard let text = object["metadata"]?["annotations"]?[name]?.string else { return nil }
     return try? JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))

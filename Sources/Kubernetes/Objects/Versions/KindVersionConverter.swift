@@ -12,7 +12,6 @@ public enum KindVersionConverter {
     convert(object, to: version)
   }
 
-  /// Converts a client's object to the storage version.
   public static func convertForStorage(_ object: JSONObject, of kind: Kind) -> JSONObject {
     convert(object, to: kind)
   }

@@ -7,7 +7,6 @@ extension JSONObject {
     set { self = newValue.json }
   }
 
-  /// The metadata of an API object of any kind.
   public var metadata: MetaV1.ObjectMeta {
     get { AnyKind.Object(self).metadata }
     set { self[object: "metadata"] = newValue.json }

@@ -16,7 +16,6 @@ extension ObjectView {
   /// Any value but an object reads as empty.
   public init(value: JSONValue?) { self.init(value?.object ?? JSONObject()) }
 
-  /// Creates an object with the fields that `build` sets.
   public init(_ build: (inout Self) -> Void) {
     self.init(JSONObject())
     build(&self)

@@ -12,7 +12,6 @@ struct FieldPath {
     case key(String)
   }
 
-  /// The text that Kubernetes prints for the root path.
   static let rootText = "<nil>"
 
   init(_ base: String = "") { parts = base.isEmpty ? [] : [.field(base)] }

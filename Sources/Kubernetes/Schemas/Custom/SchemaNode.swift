@@ -8,7 +8,6 @@ import Regex
 /// treated as missing.
 final class SchemaNode: Sendable {
   let source: JSONObject
-  /// The type, or nil if the schema has none or an unknown one.
   let type: JSONType?
   let isRoot: Bool
   let isNullable: Bool

@@ -8,7 +8,6 @@ public final class DefinitionVersion: Sendable {
   public let isServed: Bool
   public let isStored: Bool
   public let isDeprecated: Bool
-  /// The custom warning for a deprecated version, if the definition has one.
   public let deprecationWarning: String?
   /// Whether the status is written only through its own subresource.
   public let hasStatus: Bool

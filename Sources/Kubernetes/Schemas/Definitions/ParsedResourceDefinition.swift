@@ -9,7 +9,6 @@ public final class ParsedResourceDefinition: Sendable {
   public let group: String
   public let plural: String
   public let isNamespaced: Bool
-  /// The names that the spec requests.
   public let requested: CustomResourceNames
   /// The accepted names from the status, under which the kind is served.
   public let accepted: CustomResourceNames
@@ -20,7 +19,6 @@ public final class ParsedResourceDefinition: Sendable {
   /// `spec.conversion.webhook`. Without a webhook, versions differ only in their `apiVersion`.
   public let webhook: JSONObject?
 
-  /// The error message for a create while the definition is being deleted.
   public static let terminatingMessage =
     "create not allowed while custom resource definition is terminating"
 

@@ -2,7 +2,6 @@ import Base
 
 /// A server-side apply error, with kube-apiserver's status codes, reasons and messages.
 public enum ApplyFailure: Error, Equatable, Sendable {
-  /// The error for 400 BadRequest.
   case badRequest(String)
   /// 500 without a reason: the configuration does not match its type.
   case typeMismatch(String)

@@ -41,7 +41,6 @@ extension FieldWalker {
 private struct ValueComparer {
   let walker: FieldWalker
 
-  /// Whether a value itself differs, and which fields below it differ.
   struct Difference {
     var isChanged = false
     var isRemoved = false
@@ -53,7 +52,6 @@ private struct ValueComparer {
     static let removal = Difference(isRemoved: true)
   }
 
-  /// Collects the differences of the parts of one value.
   struct DifferenceCollector {
     private var changed: [FieldSet.Node] = []
     private var removed: [FieldSet.Node] = []

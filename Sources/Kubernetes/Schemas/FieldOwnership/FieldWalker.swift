@@ -5,13 +5,11 @@ import JSON
 struct FieldWalker: Sendable {
   let shapes: MergeShapes
 
-  /// One value within a list.
   struct ListElement {
     let path: PathElement
     let value: JSONValue
   }
 
-  /// The shapes of an object's members or of a list's elements.
   enum ChildShapes {
     case members(MergeShapes.StructFields?, of: MergeShape)
     case elements(keys: [MergeShape.ListMapKey]?, of: MergeShape)
@@ -65,7 +63,6 @@ struct FieldWalker: Sendable {
 }
 
 extension JSONValue {
-  /// Whether the value is null, `{}` or `[]`.
   var isEmptyContainer: Bool {
     switch self {
     case .null: true

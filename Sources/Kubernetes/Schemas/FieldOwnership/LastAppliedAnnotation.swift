@@ -17,7 +17,6 @@ public enum LastAppliedAnnotation {
     return JSONValue.object(stripped).goJSON + "\n"
   }
 
-  /// Returns the manifest with its last-applied annotation set.
   public static func annotated(_ manifest: JSONObject) -> JSONObject {
     var annotated = manifest
     annotated.editMember("metadata") { meta in

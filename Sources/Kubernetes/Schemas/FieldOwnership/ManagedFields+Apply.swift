@@ -33,7 +33,6 @@ extension ManagedFields {
     }
   }
 
-  /// The application of one validated configuration to a live object.
   private struct ApplyOperation {
     let configuration: JSONObject
     /// The live object, without its managed fields.

@@ -91,7 +91,6 @@ struct MergeShapes: Sendable {
 
   init(extending base: MergeShapes) { self = base }
 
-  /// Returns the shapes for a kind's objects.
   static func forKind(_ kind: Kind) -> MergeShapes {
     guard let version = kind.custom?.version else { return .kubernetes }
     return version.derivedValues.value { MergeShapes(customSchema: version.schemaJSON) }

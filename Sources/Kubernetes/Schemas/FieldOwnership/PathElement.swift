@@ -175,6 +175,5 @@ extension PathElement {
 public enum FieldSetError: Error, Equatable, Sendable {
   /// A member's name is not a valid path element.
   case malformed(String)
-  /// A member's value is not an object.
   case notAnObject(String)
 }

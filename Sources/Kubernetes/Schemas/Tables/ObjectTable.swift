@@ -58,7 +58,7 @@ public struct ObjectTable: Sendable {
   }
 
   public let kind: Kind
-  /// The columns. The name is first, except for events, where it is last.
+  /// The name is first, except for events, where it is last.
   public let columns: [Column]
   private let makeCells: @Sendable (TableRow) -> [JSONValue]
 
@@ -117,7 +117,7 @@ struct TableDefinition: Sendable {
     self.cells = cells
   }
 
-  /// Returns the columns for a kind. A kind without specific columns shows its creation time.
+  /// A kind without specific columns shows its creation time.
   static subscript(kind: Kind) -> TableDefinition { table[kind.directory] ?? plain }
 
   private static let plain = TableDefinition(
@@ -177,7 +177,6 @@ enum CellPlaceholder {
   static let unknown = "<unknown>"
   static let unset = "<unset>"
 
-  /// The text, or `<none>` for an empty one.
   static func textOrNone(_ text: String?) -> JSONValue {
     guard let text, !text.isEmpty else { return .string(none) }
     return .string(text)

@@ -24,7 +24,6 @@ struct PodCells {
   private var ready = 0
   private var total: Int
   private var restarts: Int64 = 0
-  /// The restart count of the sidecar containers.
   private var sidecarRestarts: Int64 = 0
   private var lastRestart: WallTime?
   private var lastSidecarRestart: WallTime?
@@ -144,7 +143,6 @@ struct PodCells {
     }
   }
 
-  /// Returns the reason, signal or exit code of a terminated container.
   private static func terminationReason(_ terminated: JSONValue) -> String {
     if let reason = terminated["reason"]?.string, !reason.isEmpty { return reason }
     if let signal = terminated["signal"]?.int64, signal != 0 { return "Signal:\(signal)" }

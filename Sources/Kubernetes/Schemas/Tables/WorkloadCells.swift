@@ -135,7 +135,6 @@ extension TableDefinition {
     containerCells(row.spec?["template"]?["spec"])
   }
 
-  /// Names and images of a pod's containers.
   static func containerCells(_ podSpec: JSONValue?) -> [JSONValue] {
     let containers = podSpec?["containers"]?.array ?? []
     return ["name", "image"].map { field in

@@ -8,7 +8,6 @@ public struct DemoNodes: Sendable {
   /// Whether the nodes run containers. If false, the pods are processes and need no image.
   public let runContainers: Bool
 
-  /// The demo image, which must contain busybox.
   public static let image = "keelson-demo-busybox:1"
 
   /// Selects from the cluster's Nodes. Fails if no node on this host is schedulable.

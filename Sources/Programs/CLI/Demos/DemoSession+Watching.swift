@@ -25,7 +25,6 @@ extension DemoSession {
     return pods.map(DemoPod.init)
   }
 
-  /// Returns the pods of an app once there are exactly `count`, all of them ready.
   @discardableResult
   func awaitReady(_ count: Int, of app: String) async throws -> [DemoPod] {
     let pods = try await watchPods(of: app, for: "\(count) ready pods of \(app)") {

@@ -8,7 +8,6 @@ struct CommandGroup {
   let title: String
   /// The commands that get a line with their summary.
   let common: [Command]
-  /// The commands that are listed only by name.
   let others: [Command]
 
   static let all = [
@@ -37,7 +36,6 @@ struct CommandGroup {
       ]),
   ]
 
-  /// The commands that only Keelson itself starts.
   static let internalCommands: [Command] = [
     .supervise, .hostAgent, .podSupervisor, .supervisorTemplate, .probeRunner, .offers, .acme,
     .builder,

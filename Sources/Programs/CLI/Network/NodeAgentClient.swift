@@ -18,8 +18,7 @@ struct NodeAgentClient: Sendable {
   let nodes: [StoredObject]
   let loop: EventLoop
 
-  /// The request timeout. An agent needs several seconds to resolve a name if the DNS server does
-  /// not respond.
+  /// An agent needs several seconds to resolve a name if the DNS server does not respond.
   private static let timeout = Duration.seconds(10)
 
   static func declareFlags(_ flags: inout FlagSet) {

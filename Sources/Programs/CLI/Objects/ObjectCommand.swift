@@ -138,7 +138,6 @@ enum ObjectCommand {
     return 1
   }
 
-  /// Runs `body` with a client for the store that the flags specify.
   static func withStore<Value: Sendable>(
     _ flags: FlagSet, _ values: FlagValues, isQuiet: Bool = false,
     _ body: @escaping @Sendable (DirectObjectClient, EventLoop) async throws -> Value

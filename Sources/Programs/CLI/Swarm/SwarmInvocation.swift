@@ -79,7 +79,6 @@ struct SwarmInvocation: Sendable {
     }
   }
 
-  /// Reads a file, or standard input for `-`.
   func readFileOrStandardInput(_ path: String) throws -> Bytes {
     do {
       return path == "-" ? try ManifestFiles.readStandardInput() : try Files.read(path)

@@ -36,7 +36,6 @@ extension FlagValues {
     return text("namespace").isEmpty ? client.context.namespace : text("namespace")
   }
 
-  /// Returns the single operand, or an empty string if there is none.
   func optionalOperand() throws(InvalidFlagError) -> String {
     guard operands.count <= 1 else {
       throw InvalidFlagError("unexpected argument \"\(operands[1])\"")

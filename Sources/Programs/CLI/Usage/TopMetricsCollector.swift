@@ -52,7 +52,7 @@ struct TopMetricsCollector: Sendable {
     return objects
   }
 
-  /// Fetches usage. Failed measurements are omitted, because requests are useful without them.
+  /// Failed measurements are omitted, because requests are useful without them.
   private func fetchUsage(_ collection: String, on nodes: Set<String>) async -> UsageMeasurements {
     var measured = UsageMeasurements()
     do {

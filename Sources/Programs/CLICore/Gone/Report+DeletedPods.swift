@@ -4,7 +4,6 @@ public import PodHistory
 import Schemas
 
 extension CommandReport {
-  /// Returns a table with a row for each deleted pod.
   public static func listReport(_ list: DeletedPodList, showsNamespaces: Bool, now: WallTime)
     -> CommandReport
   {

@@ -62,7 +62,6 @@ extension CommandReport {
     return CommandReport(formatTable(authorHeading + ["FIELD"], rows), response)
   }
 
-  /// Returns the preview of an undo.
   public static func formatUndoPreview(_ plan: JSONValue) -> String {
     let forecast = plan.at("forecast")
     return formatObjectChanges(plan.at("steps"))

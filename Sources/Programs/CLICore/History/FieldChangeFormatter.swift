@@ -71,7 +71,6 @@ extension JSONValue {
     self[name]?.string ?? self[name]?.int64?.description ?? ""
   }
 
-  /// Returns the strings in a member that is a list.
   public func stringArrayMember(_ name: String) -> [String] {
     at(name).elements.compactMap(\.string)
   }

@@ -70,7 +70,6 @@ public enum NetworkRecordFormatter {
     }
   }
 
-  /// Omits the members that are null.
   private static func objectOmittingNulls(_ members: KeyValuePairs<String, JSONValue>) -> JSONValue
   {
     .object(JSONObject(members.filter { !$0.value.isNull }.map { .init(name: $0, value: $1) }))

@@ -13,7 +13,6 @@ public struct NetworkSnapshot: Sendable {
   /// The node that announces each load balancer IP.
   public var announcers: [IPAddress: String] = [:]
 
-  /// The kinds whose objects make up a snapshot.
   public static let kinds: [Kind] = [
     .pod, .service, .endpointSlice, .node, .namespace, .networkPolicy,
   ]

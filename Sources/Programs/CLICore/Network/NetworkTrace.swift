@@ -19,7 +19,6 @@ public struct NetworkTrace: Sendable {
     case pod, name, service, policy, rule, route, process, packets
   }
 
-  /// The result of one stage.
   public struct Finding: Equatable, Sendable {
     public let stage: Stage
     public let text: String

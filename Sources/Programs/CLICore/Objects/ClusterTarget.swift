@@ -2,10 +2,8 @@
 public enum ClusterTarget: Equatable, Sendable {
   /// The store, directly. This works without an API server, and bypasses RBAC and the audit log.
   case store
-  /// The API server of a kubeconfig.
   case api
 
-  /// The flags and environment variables that select a cluster.
   public struct SelectionInputs: Equatable, Sendable {
     /// Whether `--kubeconfig`, `--context` or `--dir` is set.
     public var hasKubeconfigFlag = false

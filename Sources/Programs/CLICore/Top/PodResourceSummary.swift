@@ -11,7 +11,7 @@ public struct PodResourceSummary: Sendable {
 
   static let resources: [TopResource] = [.cpu, .memory, .storage]
 
-  /// Reads a core/v1 Pod. Returns nil for a terminated pod, which holds no resources.
+  /// Returns nil for a terminated pod, which holds no resources.
   public init?(_ pod: JSONValue, measured: UsageMeasurements) {
     guard let pod = pod.object else { return nil }
     meta = ObjectMeta(of: pod)

@@ -13,7 +13,6 @@ public enum Bcrypt {
   /// The offsets of the salt and the checksum in `$2a$10$SALTCHECKSUM`, and its total length.
   private static let (saltStart, checksumStart, textBytes) = (7, 29, 60)
 
-  /// Returns a hash with a new random salt.
   public static func hash(_ password: Bytes, cost: Int) -> Bytes {
     precondition(costs.contains(cost), "the cost was checked")
     let salt = SecureRandom.bytes(saltBytes)

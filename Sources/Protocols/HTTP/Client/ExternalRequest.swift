@@ -8,7 +8,6 @@ public struct ExternalRequest: Hashable, Sendable {
   private var customFields: HeaderFields
   private var redirectCount = 0
 
-  /// The reason why a redirect is not followed.
   public enum RedirectError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooMany
     case invalidLocation

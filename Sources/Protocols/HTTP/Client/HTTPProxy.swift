@@ -4,7 +4,6 @@ public import Base
 public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
   /// The URL without credentials.
   public private(set) var url: URL
-  /// The value of the `Proxy-Authorization` header field.
   public let authorization: String?
   /// The name of the environment variable or the field that specifies this proxy.
   public let variable: String
@@ -19,7 +18,6 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { "proxy \(url) (\(variable))" }
 
-  /// Returns this proxy with an IP address in place of its host name.
   public func withAddress(_ address: IPAddress) -> HTTPProxy? {
     var proxy = self
     guard let url = try? URL("http://\(IPEndpoint(address, port: url.effectivePort ?? 80))") else {

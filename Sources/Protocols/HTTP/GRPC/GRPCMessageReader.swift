@@ -5,7 +5,7 @@ import Deflate
 ///
 /// A message that is contained in one DATA frame shares the frame's storage.
 public struct GRPCMessageReader: Sendable {
-  /// The maximum message size. etcd uses `--max-request-bytes` + 512 KiB.
+  /// etcd uses `--max-request-bytes` + 512 KiB.
   public let messageBytesMax: Int
   private let usesGzip: Bool
   private var partial = ByteBuffer()
@@ -24,7 +24,6 @@ public struct GRPCMessageReader: Sendable {
   /// Whether no partial message is buffered, so the stream may end here.
   public var isAtBoundary: Bool { partial.isEmpty }
 
-  /// The number of buffered bytes of an incomplete message.
   public var bufferedBytes: Int { partial.count }
 
   /// Consumes bytes from the front of `input` and returns the next complete message. Returns nil

@@ -17,7 +17,6 @@ public struct GRPCRequest: Equatable, Sendable {
   public let path: Bytes
   /// The value of `grpc-timeout`, or nil if there is no deadline.
   public let timeoutNanoseconds: UInt64?
-  /// Whether the call's messages may be compressed with gzip.
   public let usesGzip: Bool
   /// The received header fields, which are the call's metadata.
   public let fields: HeaderFields

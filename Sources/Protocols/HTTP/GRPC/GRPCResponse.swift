@@ -10,7 +10,7 @@ extension HTTP2Connection {
     sendTrailers(stream: stream, encoded: GRPCResponse.okBlock)
   }
 
-  /// Sends the response headers of a call. Call once, before the first message.
+  /// Call once, before the first message.
   public mutating func sendResponseHeaders(stream: UInt32) {
     sendHeaders(stream: stream, encoded: GRPCResponse.headersBlock, endStream: false)
   }

@@ -32,7 +32,6 @@ struct DynamicTable: Sendable {
     bytes += size
   }
 
-  /// Changes the maximum size and evicts entries as needed (§4.3).
   mutating func resize(to newMax: Int) {
     bytesMax = newMax
     evict(downTo: newMax)

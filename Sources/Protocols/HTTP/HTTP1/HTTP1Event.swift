@@ -21,7 +21,6 @@ public struct HTTP1ResponseHead: Equatable, Sendable {
   public let status: StatusCode
   public let minorVersion: UInt8
   public let fields: HeaderFields
-  /// Whether the server accepts another request on this connection.
   public let keepAlive: Bool
 }
 
@@ -48,12 +47,10 @@ public enum HTTP1Error: Error, Equatable, Sendable {
   /// `Content-Length` is repeated, malformed or combined with chunked encoding, which could allow
   /// request smuggling (RFC 9112 §6.3).
   case badLength
-  /// A transfer coding other than chunked.
   case unsupportedCoding
   case badChunk
   /// An HTTP/1.1 request has no `Host`, or a request has several (RFC 9112 §3.2).
   case badHost
-  /// The connection ended inside a message.
   case truncated
 
   /// The status that a server sends before it closes the connection.

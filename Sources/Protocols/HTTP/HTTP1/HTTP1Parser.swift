@@ -41,12 +41,11 @@ public struct HTTP1Parser: Sendable {
     self.limits = limits
   }
 
-  /// Whether no byte of the next message has been read.
   public var isBetweenMessages: Bool {
     if case .startLine = state { headBytes == 0 } else { false }
   }
 
-  /// Parses received bytes and appends to `events`. Input after `.failed` is ignored.
+  /// Input after `.failed` is ignored.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP1Event]) {
     var input = bytes
     do throws(HTTP1Error) {

@@ -70,7 +70,6 @@ enum HTTP1Syntax {
     return HeaderField(lowercased(line.prefix(colon)), value)
   }
 
-  /// Returns nil if the fields specify no body framing.
   static func bodyFraming(_ fields: HeaderFields) throws(HTTP1Error) -> HTTP1BodyFraming? {
     let lengths = fields.values(of: FieldName.contentLength)
     let codings = fields.values(of: CommonTokens.transferEncoding)

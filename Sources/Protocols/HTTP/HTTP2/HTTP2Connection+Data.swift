@@ -18,7 +18,6 @@ extension HTTP2Connection {
 
   private enum DataAdmission {
     case accepted(slot: Int)
-    /// The stream is closed. The event is set if this frame caused the stream to close.
     case discarded(HTTP2Event?)
   }
 

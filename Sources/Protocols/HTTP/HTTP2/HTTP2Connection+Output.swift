@@ -25,7 +25,6 @@ extension HTTP2Connection {
     return output.take()
   }
 
-  /// Whether `takeOutput` would return bytes.
   public var hasOutput: Bool {
     !output.isEmpty || (sendWindow > 0 && readyStreams.count > staleReadyCount)
   }

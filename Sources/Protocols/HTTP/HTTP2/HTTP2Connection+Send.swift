@@ -15,12 +15,11 @@ extension HTTP2Connection {
     return stream
   }
 
-  /// Sends the headers of a request or response. Must precede any data.
+  /// Must precede any data.
   public mutating func sendHeaders(stream: UInt32, _ fields: HeaderFields, endStream: Bool) {
     sendHeaders(stream: stream, encoded: HPACKEncoder.encode(fields), endStream: endStream)
   }
 
-  /// Sends headers that were encoded in advance with `HPACKEncoder.encode`.
   public mutating func sendHeaders(stream: UInt32, encoded block: Bytes, endStream: Bool) {
     guard let slot = streams.findAndCacheSlot(stream) else { return }
     precondition(!streams[slot].hasSentHeaders, "a message has one header section")
@@ -78,7 +77,6 @@ extension HTTP2Connection {
     sendTrailers(stream: stream, encoded: HPACKEncoder.encode(fields))
   }
 
-  /// Sends trailers that were encoded in advance with `HPACKEncoder.encode`.
   public mutating func sendTrailers(stream: UInt32, encoded block: Bytes) {
     guard let slot = streams.findAndCacheSlot(stream) else { return }
     checkSendable(slot)

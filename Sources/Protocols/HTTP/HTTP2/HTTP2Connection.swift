@@ -12,7 +12,6 @@ public struct HTTP2Connection: Sendable {
   public let limits: HTTP2Limits
 
   var streams = HTTP2StreamTable()
-  /// Encoded frames that are ready to be written.
   var output: ByteBuffer
   /// The size of the last output, as an estimate for the next one.
   var lastOutputBytes = 0
@@ -30,7 +29,6 @@ public struct HTTP2Connection: Sendable {
   var longData: DataInProgress?
   /// Client only: streams ended by the peer's GOAWAY whose `.reset` event is still pending.
   var unreportedRefusedStreams = Deque<UInt32>()
-  /// Bytes that the peer may still send on all streams.
   var receiveWindow: Int
   var uncredited = 0
   var lastPeerStream: UInt32 = 0
@@ -155,7 +153,7 @@ public struct HTTP2Connection: Sendable {
     (lastAcceptedStream != nil || hasReceivedGoAway) && streams.count == 0
   }
 
-  /// Refills the abuse budgets. Call once per second.
+  /// Call once per second.
   public mutating func replenishAbuseBudgets() {
     resetBudget.refillCompletely()
     controlBudget.refillCompletely()

@@ -43,10 +43,8 @@ public enum HTTP2ConnectionError: Error, Equatable, Sendable {
   case flowControl
   /// PUSH_PROMISE was received although push is disabled (RFC 9113 §6.6).
   case unexpectedPush
-  /// An abuse limit in `HTTP2Limits` was exceeded.
   case abuse(HTTP2Abuse)
 
-  /// The code that GOAWAY carries.
   public var code: HTTP2ErrorCode {
     switch self {
     case .badPreface, .badStream, .badPadding, .brokenHeaderBlock, .unexpectedPush, .zeroIncrement:

@@ -12,7 +12,6 @@ public struct HTTP2Settings: Equatable, Sendable {
   /// Whether the other side may push; a server never does.
   public var enablePush = true
 
-  /// Creates the default settings, which apply before any SETTINGS frame.
   public init() {}
 
   static let headerTableIdentifier: UInt16 = 1
@@ -22,7 +21,7 @@ public struct HTTP2Settings: Equatable, Sendable {
   static let frameBytesIdentifier: UInt16 = 5
   static let headerListIdentifier: UInt16 = 6
 
-  /// Applies one received setting. Unknown identifiers are ignored.
+  /// Unknown identifiers are ignored.
   mutating func apply(identifier: UInt16, value: UInt32) throws(HTTP2ConnectionError) {
     switch identifier {
     case Self.headerTableIdentifier:

@@ -20,7 +20,6 @@ struct HTTP2Stream: Sendable {
   var hasReceivedHeaders = false
   /// END_STREAM was received.
   var isRemoteClosed = false
-  /// Bytes that the peer may still send.
   var receiveWindow = 0
   /// Received bytes that have not been returned with a WINDOW_UPDATE yet.
   var uncredited = 0

@@ -5,7 +5,6 @@ enum HeaderValidator {
   struct ValidationResult: Equatable {
     var isWellFormed: Bool
     var contentLength: UInt64?
-    /// Whether `:status` is in 100...199.
     var isInformational = false
 
     static let malformed = ValidationResult(isWellFormed: false)

@@ -19,7 +19,6 @@ public struct WebSocketReader: Sendable {
   private let messageBytesMax: Int
   private let maskBytes: Int
   private var header: [UInt8] = []
-  /// The frame whose payload is being read.
   private var frame: Frame?
   private var payload = ByteBuffer()
   /// The kind of the message whose last fragment has not arrived yet.
@@ -71,7 +70,6 @@ public struct WebSocketReader: Sendable {
     return frame
   }
 
-  /// Returns nil while the frame header is incomplete.
   private func parseHeader() throws(WebSocketError) -> Frame? {
     guard header.count >= 2 else { return nil }
     guard (header[1] & 0x80 != 0) == (maskBytes > 0) else { throw .wrongMasking }

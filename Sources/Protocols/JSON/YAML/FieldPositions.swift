@@ -12,7 +12,6 @@ public struct FieldPositions: Sendable {
 
   struct Member: Sendable {
     let name: String
-    /// The position of the key.
     let position: TextPosition
     let node: Int
   }

@@ -40,7 +40,6 @@ public struct YAMLDocument: Sendable {
   /// The duplicate keys, in source order.
   public let duplicateKeys: [DuplicateKey]
 
-  /// A key that occurs more than once in its mapping.
   public struct DuplicateKey: Hashable, Sendable {
     public let name: String
     /// The key with its original type; for example, `1` is a number.

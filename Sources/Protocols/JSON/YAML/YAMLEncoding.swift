@@ -133,7 +133,6 @@ public enum YAMLEncoding: Sendable {
       return TextPosition(line: line, column: characters + 1)
     }
 
-    /// Returns the length of the valid UTF-8 prefix.
     private static func validUTF8PrefixLength(_ bytes: ArraySlice<UInt8>) -> Int {
       var codec = UTF8()
       var rest = bytes.makeIterator()

@@ -24,7 +24,6 @@ public struct YAMLError: Error, Hashable, Sendable {
     case tooDeep(limit: Int)
     /// Alias expansion produces more than this many values.
     case tooManyValues(limit: Int)
-    /// Aliases add more than this many bytes.
     case aliasesTooLarge(limit: Int)
     case tooManyCombiningMarks
     case controlCharacter(UInt8)
@@ -34,7 +33,6 @@ public struct YAMLError: Error, Hashable, Sendable {
     /// A construct at a position where it is not allowed, such as a block entry in the middle of a
     /// line.
     case notAllowedHere(String)
-    /// An unexpected token, with a description of the expected one.
     case expected(String, found: String)
     /// The input ends inside a construct that starts at `from`.
     case unterminated(String, from: TextPosition)
@@ -67,7 +65,6 @@ extension YAMLError: CustomStringConvertible {
 }
 
 extension YAMLError.Reason {
-  /// The error message, without the position.
   public var text: String {
     switch self {
     case .notUTF8(let byte):

@@ -31,7 +31,6 @@ struct YAMLScanner {
   /// 7.4.2).
   private static let keyBytesMax = 1024
 
-  /// The start positions of the open flow collections.
   private var flowStarts: [TextPosition] = []
   private let flowDepthMax: Int
 

@@ -7,7 +7,6 @@ enum YAMLTag: String {
   case float = "float"
   case boolean = "boolean"
   case null = "null"
-  /// A base64-encoded string.
   case binary = "base64 string"
   /// `!` or any non-core tag. A scalar with this tag is always a string.
   case other = "string or collection"
@@ -76,7 +75,6 @@ enum YAMLTag: String {
     }
   }
 
-  /// Whether the text resolves to a string when written as a plain scalar.
   static func resolvesToString(_ text: String) -> Bool {
     (try? resolvePlainScalar(text, at: TextPosition(line: 1, column: 1)).string != nil
       && text != "<<") ?? false

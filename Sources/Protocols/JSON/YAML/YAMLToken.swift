@@ -33,7 +33,6 @@ struct YAMLToken {
   let content: Content
   let position: TextPosition
 
-  /// A description for error messages.
   var name: String {
     switch content {
     case .streamEnd: "the end of the input"

@@ -39,7 +39,6 @@ extension JSONValue {
     }
   }
 
-  /// Writes the value on one line, in flow style.
   private func writeYAMLFlow(into buffer: inout ByteBuffer) {
     switch self {
     case .null, .bool, .number: write(into: &buffer)
@@ -148,7 +147,6 @@ extension String {
   /// Whether the quoted key could exceed YAML's limit of 1,024 characters for a key without `?`.
   fileprivate var needsExplicitKey: Bool { utf8.count * 6 + 2 > 1024 }
 
-  /// Whether the string can be written without quotes and parsed back unchanged.
   fileprivate var isPlainYAML: Bool {
     guard let first = utf8.first, let last = utf8.last, first != 0x20, last != 0x20 else {
       return false

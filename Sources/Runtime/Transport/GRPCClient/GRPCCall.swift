@@ -5,7 +5,6 @@ internal import Linux
 
 /// The reason why a gRPC call failed.
 public enum GRPCCallError: Error, Hashable, Sendable {
-  /// The server returned an error status.
   case status(GRPCStatus)
   /// The call was never sent.
   case unreachable(DialError)
@@ -22,9 +21,7 @@ public enum GRPCCallError: Error, Hashable, Sendable {
 public enum CallInterruptionReason: Hashable, Sendable {
   case closed(ChannelCloseReason)
   case reset(HTTP2ErrorCode)
-  /// The server sent invalid HTTP/2 data.
   case protocolError
-  /// The server did not respond to a ping.
   case pingTimeout
 }
 
@@ -35,7 +32,7 @@ public enum GRPCCallEvent: Sendable {
   case message(Bytes)
   /// Unsent messages fell to the low watermark.
   case writable
-  /// The call has ended. A nil error means status OK.
+  /// A nil error means status OK.
   case ended(GRPCCallError?)
 }
 
@@ -44,7 +41,7 @@ public final class GRPCCall {
   let path: Bytes
   let metadata: HeaderFields
   private let handler: (GRPCCallEvent) -> Void
-  /// The stream ID. Nil before the stream opens and after the call ends.
+  /// Nil before the stream opens and after the call ends.
   var stream: UInt32?
   weak var connection: GRPCClientConnection?
   private(set) var isEnded = false
@@ -97,7 +94,7 @@ public final class GRPCCall {
     connection.scheduleFlush()
   }
 
-  /// Cancels the call. `.ended(.cancelled)` is delivered immediately.
+  /// `.ended(.cancelled)` is delivered immediately.
   public func cancel() {
     loop.preconditionOnLoop()
     end(.cancelled, resetting: true)

@@ -9,9 +9,7 @@ public struct GRPCClientSettings: Sendable {
   /// The idle time after which a connection with active calls is pinged. etcd servers allow one
   /// ping per 5 s.
   public var keepAliveInterval = Duration.seconds(10)
-  /// How long to wait for any activity after a ping.
   public var keepAliveTimeout = Duration.seconds(5)
-  /// The largest message accepted from a server.
   public var messageBytesMax = Int(Int32.max)
   public var http2 = HTTP2Limits()
 

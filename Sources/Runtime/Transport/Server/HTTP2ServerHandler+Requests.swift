@@ -48,7 +48,6 @@ extension HTTP2ServerHandler {
     return request
   }
 
-  /// Returns nil if the target is invalid.
   private func makeRequest(_ head: HeaderFields, _ body: Bytes) -> HTTPRequest? {
     let method = head[FieldName.method] ?? Bytes()
     guard let target = HTTPRequestTarget(head[FieldName.path] ?? Bytes(), method: method) else {

@@ -22,7 +22,6 @@ public struct HTTPPeer: Hashable, Sendable {
   public let address: SocketAddress
   /// The address without the port, formatted for logs.
   public let host: String
-  /// The identity from the client's verified certificate.
   public let identity: CertificateIdentity?
   public let isSecure: Bool
 
@@ -46,7 +45,6 @@ public struct HTTPRequest: Sendable {
   public let body: Bytes
   public let peer: HTTPPeer
 
-  /// The target without its query.
   public var path: Bytes {
     for offset in 0..<target.count where target[offset] == UInt8(ascii: "?") {
       return target.prefix(offset)
@@ -72,7 +70,6 @@ public struct HTTPRejection: Sendable {
     self.body = body
   }
 
-  /// Creates a plain-text response with the status code and reason.
   public init(_ status: StatusCode) {
     self.init(
       fields: ["content-type": "text/plain; charset=utf-8"],
@@ -160,18 +157,16 @@ public struct HTTPServerLimits: Sendable {
   /// handshake. Over HTTP/1.1, it also applies to each later head once started, and between parts
   /// of a body.
   public var headTimeout = Duration.seconds(10)
-  /// The time after which an idle HTTP/1.1 connection is closed.
   public var idleTimeout = Duration.seconds(120)
   /// The idle time after which an HTTP/2 connection is pinged, like etcd's
   /// `--grpc-keepalive-interval`.
   public var keepAliveInterval = Duration.seconds(7200)
   /// How long to wait for any activity after a ping, like etcd's `--grpc-keepalive-timeout`.
   public var keepAliveTimeout = Duration.seconds(20)
-  /// The maximum body size of a plain request.
   public var bodyBytesMax = 2 << 20
   /// Replaces `bodyBytesMax` for HTTP/1.1 clients, by the common name of their certificate.
   public var bodyBytesMaxByClient: [String: Int] = [:]
-  /// The maximum size of a gRPC message. etcd uses `--max-request-bytes` + 512 KiB.
+  /// etcd uses `--max-request-bytes` + 512 KiB.
   public var messageBytesMax = Limits.requestBytesMax + (512 << 10)
   /// The maximum total size of incomplete messages and bodies on one connection.
   public var bufferedBytesMax = 64 << 20
@@ -186,7 +181,6 @@ public struct HTTPServerMetrics: Hashable, Sendable {
   public var connectionsAccepted: UInt64 = 0
   public var connectionsRejected: UInt64 = 0
   public var handshakesFailed: UInt64 = 0
-  /// The number of connections that ended because of a protocol violation.
   public var protocolErrors: UInt64 = 0
   public var bytesReceived: UInt64 = 0
   public var bytesSent: UInt64 = 0

@@ -5,7 +5,6 @@ internal import HTTP
 struct OpenCalls {
   /// The state of a call. It holds no references, so reading it costs no retain.
   struct Call {
-    /// The delegate's identifier for the call.
     let tag: UInt32
     let usesGzip: Bool
     let hasDeadline: Bool

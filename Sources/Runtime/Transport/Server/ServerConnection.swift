@@ -16,10 +16,8 @@ final class ServerConnection: Channel {
   /// Whether another HTTP/1.1 request may follow the next response.
   private(set) var keepsAlive = true
   private var openedAt: Instant
-  /// When the handshake ended.
   private var establishedAt: Instant
   private(set) var lastReceived: Instant
-  /// The bytes sent since `lastReceived`.
   private(set) var sentSinceReceived = 0
 
   private enum State {

@@ -16,7 +16,6 @@ final class ScriptedCalls {
     self.world = world
   }
 
-  /// Runs `work` after a random delay of at most `milliseconds`.
   func runAfterRandomDelay(upTo milliseconds: Int, then work: @escaping () -> Void) {
     runAfter(.milliseconds(1 + world.random.randomBelow(milliseconds)), work)
   }

@@ -16,7 +16,7 @@ public struct LeaseChecker: Sendable {
 
   public init() {}
 
-  /// Records a successful grant. `startedAt` is when it was requested.
+  /// `startedAt` is when the grant was requested.
   public mutating func recordGrant(_ id: Int64, seconds: Int64, startedAt: Instant) {
     let until = startedAt + .seconds(seconds)
     records[id] = LeaseRecord(seconds: seconds, until: until, revokedFrom: records[id]?.revokedFrom)

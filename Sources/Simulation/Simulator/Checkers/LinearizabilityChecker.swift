@@ -17,7 +17,6 @@ public struct LinearizabilityChecker {
     public var steps = 0
   }
 
-  /// The total number of revisions to try before giving up.
   public static let stepsMax = 20_000
 
   private let operations: [ClientOperation]

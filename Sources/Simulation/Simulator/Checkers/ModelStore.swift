@@ -50,7 +50,6 @@ struct ModelStore {
     return key >= start && key < end
   }
 
-  /// The state of one request in progress.
   private struct Transaction {
     var keys: [Bytes: KeyValue]
     let main: Int64

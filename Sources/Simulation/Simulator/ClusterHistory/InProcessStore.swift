@@ -62,7 +62,6 @@ final class InProcessStore {
     queues[client] = nil
   }
 
-  /// Removes and returns what has been sent to a client.
   func takeEvents(for client: Int) -> [StoreEvent] {
     while space.deliverWatchEvents(
       bytesMax: 1 << 20, now: instant, progressPeriod: .seconds(600), header: ResponseHeader(),

@@ -31,7 +31,6 @@ public enum ControlPlaneSimulation {
     public let seed: UInt64
     /// A hash of all events. It is the same for every run of a seed with the same binary.
     public let trace: UInt64
-    /// The violations that the checkers found; empty if the run passed.
     public let violations: [String]
     public let counters: Counters
   }

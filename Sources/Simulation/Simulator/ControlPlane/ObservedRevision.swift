@@ -7,9 +7,7 @@ import ReconcilerKit
 struct ObservedRevision {
   struct Change {
     let key: StoreKey
-    /// The previous object, or nil if the key did not exist.
     let old: StoredObject?
-    /// The new object, or nil if the key was deleted.
     let new: StoredObject?
     /// The value's length, or 0 if the key was deleted.
     let bytes: Int
@@ -23,7 +21,6 @@ struct ObservedRevision {
   /// The Txns that may have created this revision; empty for a lease expiry.
   let authors: [TxnTracker.Entry]
 
-  /// Whether only the user can have written it.
   var isWrittenByUser: Bool { !authors.isEmpty && authors.allSatisfy { $0.writer == .user } }
 }
 

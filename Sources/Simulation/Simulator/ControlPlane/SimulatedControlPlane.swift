@@ -44,7 +44,6 @@ final class SimulatedControlPlane {
   ]
   private var identities = PodNameUniquenessChecker()
   private(set) var isFaultFree = false
-  /// Receives human-readable log lines, if set.
   private let log: ((String) -> Void)?
 
   init(

@@ -79,7 +79,7 @@ final class SimulatedNode {
     deliver(.start, in: cluster)
   }
 
-  /// Kills the agent. The containers keep running.
+  /// The containers keep running.
   func killAgent(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.killAgent()
@@ -94,7 +94,6 @@ final class SimulatedNode {
       of: number, after: .milliseconds(100 + cluster.world.random.randomBelow(8_000)))
   }
 
-  /// Simulates a power loss and restart.
   func reboot(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.reboot()

@@ -73,7 +73,6 @@ final class SimulatedProcess {
     deliver(.start, in: cluster)
   }
 
-  /// Kills the process without a graceful shutdown.
   func kill(in cluster: SimulatedControlPlane) {
     guard component != nil else { return }
     endProcess()

@@ -34,7 +34,6 @@ final class SimulatedUser {
 
   var isDone: Bool { remaining.isEmpty && pending == nil }
 
-  /// A description of the pending action, for reports.
   var waitingFor: String {
     (remaining.first?.name ?? "an answer") + (rejection.map { ", refused: \($0)" } ?? "")
   }

@@ -7,7 +7,6 @@ import ReconcilerKit
 /// after a write whose response was lost, so it must be idempotent: "three replicas", never "one
 /// more".
 struct UserAction {
-  /// The name used in reports.
   let name: String
   let decide: (inout Context) -> Decision
   /// Whether the end state is the same without this action. It is abandoned after several attempts
@@ -20,7 +19,6 @@ struct UserAction {
 
   typealias RecurringAction = (inout Context) -> Step?
 
-  /// The information available to the user for a decision.
   struct Context {
     let cluster: SimulatedControlPlane
     var random: PRNG

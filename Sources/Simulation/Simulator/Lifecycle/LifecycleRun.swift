@@ -97,8 +97,7 @@ struct LifecycleRun {
     }
   }
 
-  /// Handles a failed effect. If the error message recommends another command, the operator runs
-  /// that command next.
+  /// If the error message recommends another command, the operator runs that command next.
   private mutating func handleFailure(_ actor: Actor, at effect: ModelEffect, with error: any Error)
   {
     guard case .command(let host) = actor else { return }
@@ -126,8 +125,7 @@ struct LifecycleRun {
     return false
   }
 
-  /// Runs each of the given tasks. A task that fails is retried once, with the command that its
-  /// error recommends, if any.
+  /// A task that fails is retried once, with the command that its error recommends, if any.
   mutating func attemptRepairs(_ repairs: [LifecycleTask]) {
     let waiting = tasks
     for repair in repairs {

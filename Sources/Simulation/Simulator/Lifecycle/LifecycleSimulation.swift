@@ -25,7 +25,7 @@ public enum LifecycleSimulation {
   /// The number of scheduling decisions in an operation before its faults end.
   private static let decisionCount = 400
 
-  /// Runs one seed to its end. `plantedBug` is one of `plantedBugs`.
+  /// `plantedBug` is one of `plantedBugs`.
   public static func run(
     seed: UInt64, plantedBug: String? = nil, log: ((String) -> Void)? = nil
   ) -> Report {

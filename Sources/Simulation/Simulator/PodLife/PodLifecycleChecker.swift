@@ -115,7 +115,6 @@ struct PodLifecycleChecker {
     return isAnnounced ? nil : "no end is announced: \(status?.value.text() ?? "")"
   }
 
-  /// Checks that a pod on a disrupted node has terminated with the expected reason.
   func checkDisruptionReason(
     _ node: HollowNode, status: CoreV1.PodStatus?, after disruption: NodeDisruption
   ) -> String? {

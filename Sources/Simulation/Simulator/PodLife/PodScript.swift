@@ -22,7 +22,6 @@ struct PodScript {
     case debug
   }
 
-  /// The number of times that each edit was applied.
   typealias EditCounts = [Edit: Int]
 
   static let uid = "u1"

@@ -3,7 +3,7 @@ import Protobuf
 
 /// A change of users, roles or the enabled state: the body of an `auth` command.
 public struct AuthChange: Hashable, Sendable {
-  /// The kind of change. The raw values are part of the log format.
+  /// The raw values are part of the log format.
   public enum Kind: UInt64, Sendable {
     /// Changes nothing, except that the store adopts the token secret if it has none.
     case offerSecret = 0

@@ -4,7 +4,6 @@ import Protobuf
 
 /// Users and roles as etcd stores them, and as a part of a checkpoint's manifest.
 extension AuthStore {
-  /// The users, sorted by name.
   var userRecords: [AuthUser] {
     users.sorted { $0.key < $1.key }.map { name, user in
       AuthUser(
@@ -13,7 +12,6 @@ extension AuthStore {
     }
   }
 
-  /// The roles, sorted by name.
   var roleRecords: [AuthRole] {
     roles.sorted { $0.key < $1.key }.map { AuthRole(name: $0.key, keyPermission: $0.value) }
   }

@@ -47,8 +47,8 @@ extension KeySpace {
     return identity?.commonName ?? Bytes()
   }
 
-  /// Applies a certificate roles document. It takes effect with this log entry, including for open
-  /// watches. An empty document disables certificate roles.
+  /// The document takes effect with this log entry, including for open watches. An empty document
+  /// disables certificate roles.
   mutating func applyCertificateRoles(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {

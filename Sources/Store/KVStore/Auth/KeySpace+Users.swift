@@ -21,7 +21,7 @@ extension KeySpace {
   public var tokenSecret: Bytes { auth.tokenSecret }
   public var hasCertificateRoles: Bool { certificateRoles != nil }
 
-  /// Applies an auth change. It takes effect with this log entry, including for open watches.
+  /// The change takes effect with this log entry, including for open watches.
   mutating func applyAuthChange(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
@@ -70,7 +70,7 @@ extension KeySpace {
     }
   }
 
-  /// Writes the response to a query. Users may read their own entry and their own roles.
+  /// Users may read their own entry and their own roles.
   public func writeAuthResponse(
     _ query: AuthQuery, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer

@@ -49,7 +49,7 @@ enum BackupSchema {
     return key.take()
   }
 
-  /// Parses a revision key. Returns nil if it is malformed or its revision is implausibly large.
+  /// Returns nil if the key is malformed or its revision is implausibly large.
   static func parseRevisionKey(_ key: Bytes) -> (main: Int64, sub: Int, isTombstone: Bool)? {
     let isTombstone = key.count == revisionBytes + 1 && key[revisionBytes] == UInt8(ascii: "t")
     guard isTombstone || key.count == revisionBytes else { return nil }

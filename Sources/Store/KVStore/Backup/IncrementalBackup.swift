@@ -159,7 +159,7 @@ public struct IncrementalBackup {
 }
 
 extension KeySpace {
-  /// Starts a backup of the current state. Requires the administrator role.
+  /// Requires the administrator role.
   public func startBackup(identity: ClientIdentity?) throws(KVError) -> IncrementalBackup {
     try authorize(.administrator, identity)
     return IncrementalBackup(self)

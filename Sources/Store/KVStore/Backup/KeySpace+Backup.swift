@@ -30,8 +30,7 @@ extension BoltReader {
     return checksum.value
   }
 
-  /// Calls `body` for each entry. Any error other than a `BackupError` is reported as a damaged
-  /// bucket.
+  /// Any error other than a `BackupError` is reported as a damaged bucket.
   fileprivate func forEachEntry(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void)
     throws(BackupError)
   {

@@ -10,7 +10,6 @@ import EtcdAPI
 extension KeySpace {
   /// The expiry of a held lease.
   private static let never = UInt64.max
-  /// The revision limit, which leaves headroom before overflow.
   private static let revisionMax: Int64 = 1 << 61
 
   /// The total number of key changes ever applied.

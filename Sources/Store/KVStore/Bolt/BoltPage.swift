@@ -42,7 +42,6 @@ enum BoltPage {
   static let bucketBytes = 16
   /// The bytes of a meta page that its checksum covers.
   static let metaBytes = 56
-  /// The flag of a leaf's element whose value is a bucket.
   static let bucketFlag: UInt32 = 1
 
   static func checksum(_ meta: Bytes) -> UInt64 { FNV1a.hash(meta.array) }

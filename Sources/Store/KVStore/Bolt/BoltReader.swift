@@ -52,7 +52,7 @@ public struct BoltReader {
 
     static let bytes = BoltPage.headerBytes + BoltPage.metaBytes + 8
 
-    /// Parses a meta page. The offset of the second meta page must equal its page size.
+    /// The offset of the second meta page must equal its page size.
     init?(_ page: Bytes, at offset: Int) {
       guard page.count == Self.bytes else { return nil }
       let meta = page.dropFirst(BoltPage.headerBytes)

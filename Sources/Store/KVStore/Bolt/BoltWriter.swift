@@ -39,7 +39,6 @@ public struct BoltWriter: Sendable {
     pageCount += Self.writeLeaf(buckets, flags: BoltPage.bucketFlag, at: rootPage, into: &tail)
   }
 
-  /// The length of the whole file in bytes.
   public var size: UInt64 { pageCount * UInt64(BoltPage.bytes) }
 
   public func writeInitialPages(into buffer: inout ByteBuffer) {

@@ -223,8 +223,7 @@ struct KeySpaceManifest {
 }
 
 extension KeySpace {
-  /// Returns a checkpoint of the current state. It is cheap: only the tail segment and the leases
-  /// are copied.
+  /// This is cheap: only the tail segment and the leases are copied.
   public func makeCheckpoint() -> Checkpoint {
     var manifest = KeySpaceManifest()
     manifest.revision = revision

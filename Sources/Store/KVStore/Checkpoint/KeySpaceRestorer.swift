@@ -55,7 +55,6 @@ public struct KeySpaceRestorer: ~Copyable {
     try KeySpaceManifest(decoding: manifest).segments
   }
 
-  /// Returns the revision of the state that a manifest describes.
   public static func revision(of manifest: Bytes) throws(KVFormatError) -> Int64 {
     try KeySpaceManifest(decoding: manifest).revision
   }
@@ -88,7 +87,7 @@ public struct KeySpaceRestorer: ~Copyable {
     added += 1
   }
 
-  /// Returns the state. All segments must have been added.
+  /// All segments must have been added.
   public consuming func finish() throws(KVFormatError) -> KeySpace {
     precondition(next == nil, "a segment is missing")
     let memory = SegmentMemory(capacity: max(space.configuration.segmentBytes, manifest.tail.count))

@@ -86,8 +86,8 @@ extension KeySpace {
 
   // MARK: Reads
 
-  /// Writes a LeaseTimeToLiveResponse. `clusterMilliseconds` is the leader's current cluster time.
-  /// TTL -1 means that the lease does not exist.
+  /// `clusterMilliseconds` is the leader's current cluster time. TTL -1 means that the lease does
+  /// not exist.
   public func writeLeaseTimeToLiveResponse(
     _ request: LeaseTimeToLiveRequest, identity: ClientIdentity?, clusterMilliseconds now: UInt64,
     header: ResponseHeader, into buffer: inout ByteBuffer

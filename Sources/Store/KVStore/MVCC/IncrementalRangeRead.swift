@@ -53,7 +53,6 @@ extension KeySpace {
       sorter: request.isSorted ? RangeSorter(request) : nil, response: response)
   }
 
-  /// Continues reading for at most `keysMax` keys.
   public mutating func continueRangeRead(_ rangeRead: inout IncrementalRangeRead, keysMax: Int) {
     precondition(!rangeRead.isFinished && keysMax > 0, "an open range is read in steps")
     let keys =

@@ -18,7 +18,6 @@ public struct IncrementalRangeResponse {
   /// The number of records of the first block that were written.
   private var recordsWritten = 0
   private var isStarted = false
-  /// Whether the last byte was written.
   public private(set) var isWritten = false
 
   private static let blockRecords = 2048
@@ -27,7 +26,6 @@ public struct IncrementalRangeResponse {
     self.isKeysOnly = isKeysOnly
   }
 
-  /// The length of the whole message in bytes.
   public var byteCount: Int { head.count + recordBytes + tail.count }
 
   /// Moves the header after the keys, because RangeStream sends it in its last message.

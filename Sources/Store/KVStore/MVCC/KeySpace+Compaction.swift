@@ -67,7 +67,6 @@ extension KeySpace {
     compaction?.removesHoles = true
   }
 
-  /// Whether a compaction still has memory to reclaim.
   public var hasPendingCompaction: Bool { compaction != nil }
 
   /// Whether `advanceCompaction` can make progress now. It waits until `deliverWatchEvents` has

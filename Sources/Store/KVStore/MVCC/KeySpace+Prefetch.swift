@@ -6,7 +6,6 @@ extension KeySpace {
   /// The number of keys that are prefetched together.
   public static let prefetchedKeysMax = 32
 
-  /// Prefetches these keys and their values.
   public mutating func prefetch(_ keys: [Bytes]) {
     prefetch(keys, isForWrites: false)
   }

@@ -11,7 +11,7 @@ extension KeySpace {
     return request.revision
   }
 
-  /// Writes a RangeResponse directly from the log. The caller must have validated `readRevision`.
+  /// The caller must have validated `readRevision`.
   func writeRangeFromLog(
     _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm

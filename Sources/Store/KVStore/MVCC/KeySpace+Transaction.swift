@@ -98,7 +98,6 @@ extension KeySpace {
     return false
   }
 
-  /// Runs a read-only Txn.
   func executeReadOnlyTransaction(
     _ path: TransactionBranches, _ writer: inout ResponseWriter, isNested: Bool = false
   ) {

@@ -40,7 +40,7 @@ extension KeySpace {
     write.sub > 0 ? write.main : revision
   }
 
-  /// Checks that a put can be applied. All puts of a Txn are checked before any is applied.
+  /// All puts of a Txn are checked before any is applied.
   func checkCanApply(_ request: PutRequest) throws(KVError) {
     if request.ignoreValue || request.ignoreLease {
       guard let value = tree.find(request.key), value & KeyTree.uncounted == 0 else {

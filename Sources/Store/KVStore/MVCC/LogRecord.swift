@@ -90,7 +90,6 @@ struct LogRecord {
     var modRevision: Int64 = 0
     var version: Int64 = 0
     var lease: Int64 = 0
-    /// The range of the value's bytes.
     var value: Range<Int> = 0..<0
     /// The range of the value including its tag and length; empty if the value is empty.
     var valueField: Range<Int> = 0..<0

@@ -54,7 +54,6 @@ struct LogSegment {
   private(set) var lastOrdinal: UInt64 = 0
   private(set) var firstRevision: Int64 = 0
   private(set) var lastRevision: Int64 = 0
-  /// The total size of the superseded records.
   private(set) var supersededBytes = 0
   private(set) var tombstoneCount = 0
   /// The offset of each hole, in order.

@@ -9,7 +9,6 @@ struct RevisionLog: ~Copyable {
   let segmentBytes: Int
   /// The sealed segments, followed by the tail segment.
   private(set) var segments: [LogSegment]
-  /// The ID of each sealed segment.
   private(set) var segmentIDs: [SegmentID]
   /// The first ordinal of each segment, for searching without touching the segments.
   private var starts: [UInt64]
@@ -161,7 +160,7 @@ struct RevisionLog: ~Copyable {
     segmentIDs.indices.filter { segments[$0].memory.file == nil }.map { segmentIDs[$0] }
   }
 
-  /// Switches a sealed segment to its mapped file. Returns false if the file does not match.
+  /// Returns false if the file does not match.
   mutating func mapSegment(_ position: Int, to file: any MappedFile) -> Bool {
     precondition(position < tail, "the tail is not in a file")
     guard segments[position].memory.hasSameContents(file), let memory = SegmentMemory(file) else {
@@ -173,7 +172,6 @@ struct RevisionLog: ~Copyable {
     return true
   }
 
-  /// Releases the loaded pages of mapped files to the system.
   func releaseMappedPages() {
     for segment in segments { segment.memory.file?.releasePages() }
   }

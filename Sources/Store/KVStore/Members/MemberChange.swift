@@ -20,7 +20,6 @@ public struct MemberChange: Hashable, Sendable {
   public var action: Action
   /// The member's ID, with its peer URLs if it is added or updated.
   public var member: Member
-  /// The ID of the replacement member, for `replace`.
   public var replacementID: UInt64 = 0
   public var decision: Result<MemberList, MemberChangeError> = .failure(.overtaken)
 

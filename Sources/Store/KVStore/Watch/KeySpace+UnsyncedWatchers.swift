@@ -8,7 +8,6 @@ import Base
 extension KeySpace {
   /// The maximum size of the events in one catch-up response.
   private static var catchUpBytesMax: Int { 256 << 10 }
-  /// The maximum number of records that one catch-up batch reads.
   private static var catchUpRecordsMax: Int { 4096 }
   /// The minimum batch size for sharing a scan. Scanning a shorter range is faster than finding
   /// watchers to share it.

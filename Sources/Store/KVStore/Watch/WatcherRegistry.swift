@@ -44,7 +44,6 @@ struct Watcher {
   /// The grant keys (see `Permissions`) that permit this watch, if the client has no other
   /// permission for it.
   var grants: [Bytes] = []
-  /// When it was last sent a response.
   var lastSent: Instant
   /// The indexes in `WatchRecordBatch.links` of this watcher's first and last event in the current
   /// pass, or -1.
@@ -57,7 +56,6 @@ struct WatchStream {
   /// The watcher slots, by watch ID.
   var slots: [Int64: Int] = [:]
   var nextID: Int64 = 0
-  /// Whether the client currently accepts no more output.
   var isCongested = false
   /// Whether a progress request is waiting for all watchers to be synced.
   var isProgressRequested = false
@@ -101,7 +99,6 @@ struct WatcherRegistry {
   private(set) var grants: [Bytes: [Int]] = [:]
   /// Watches that the server ended and whose clients must still be notified.
   var cancellations: [Cancellation] = []
-  /// The streams with a pending progress request.
   var pendingProgressStreams: [UInt64] = []
   var nextProgressScan: Instant?
   /// The number of watchers with progress_notify.
@@ -236,7 +233,6 @@ struct WatcherRegistry {
     streams[number]?.unsynced = remaining
   }
 
-  /// Appends the slots of the synced watchers that match a key.
   func collectMatchingWatchers(_ key: Bytes, into slots: inout [Int]) {
     if let exact = singleKeyWatchers[key] { slots += exact }
     ranges.collect(containing: key, into: &slots)

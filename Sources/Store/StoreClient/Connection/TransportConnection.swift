@@ -153,7 +153,7 @@ private final class TransportStream: MemberStream {
 
   var isEnded: Bool { connection == nil }
 
-  /// Marks the stream as ended. Returns false if it had already ended.
+  /// Returns false if the stream had already ended.
   func markEnded() -> Bool {
     guard !isEnded else { return false }
     (connection, call) = (nil, nil)

@@ -51,8 +51,7 @@ extension StoreCommand {
 }
 
 extension CommandSession {
-  /// Sends a user or role request. Fails before sending if the output format cannot print the
-  /// response.
+  /// Fails before sending if the output format cannot print the response.
   func send<Request: AuthRequest>(
     _ request: Request
   ) async throws(CommandFailure) -> Request.Response {

@@ -34,7 +34,6 @@ struct NodeDiff {
     return rows
   }
 
-  /// A value that should be a JSON document.
   private struct JSONDocument {
     let modRevision: Int64
     /// Nil if the value is not JSON.

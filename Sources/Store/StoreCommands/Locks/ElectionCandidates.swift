@@ -6,13 +6,13 @@ struct ElectionCandidates {
   private var candidates: [Bytes: KeyValue] = [:]
   private var leader: KeyValue?
 
-  /// Replaces all candidates. Returns the leader if it has changed.
+  /// Returns the leader if it has changed.
   mutating func replace(with keys: [KeyValue]) -> KeyValue? {
     candidates = Dictionary(keys.map { ($0.key, $0) }) { first, _ in first }
     return leaderIfChanged()
   }
 
-  /// Applies watch events. Returns each new leader or new value of the leader, in order.
+  /// Returns each new leader or new value of the leader, in order.
   mutating func apply(_ events: [Event]) -> [KeyValue] {
     var changes: [KeyValue] = []
     for (index, event) in events.enumerated() {

@@ -9,7 +9,6 @@ import KVStore
 /// store's own secret, so every member accepts it, and each use extends its lifetime on that
 /// member. For each request, the key space checks that the user's password has not changed.
 struct StoreAuthTokens {
-  /// Everything that a worker thread needs to issue a token.
   struct Issuer: Sendable {
     fileprivate let key: TokenKey?
     fileprivate let lifetime: Duration
@@ -38,7 +37,7 @@ struct StoreAuthTokens {
   private let lifetime: Duration
   private var verified: [Bytes: VerifiedToken] = [:]
 
-  /// Creates the token service. `key` is the JWT key, or nil for simple tokens.
+  /// `key` is the JWT key, or nil for simple tokens.
   init(key: TokenKey?, lifetime: Duration) {
     configuredKey = key
     self.lifetime = lifetime

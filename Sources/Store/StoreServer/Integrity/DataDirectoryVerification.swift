@@ -23,7 +23,7 @@ public struct DataDirectoryVerification: Sendable {
     return flags
   }()
 
-  /// Checks the data directory `path`. Blocks.
+  /// Blocks.
   public init(_ path: String, _ values: FlagValues) {
     do throws(StartError) {
       guard !Files.exists(path + "/member/snap") else { throw .etcdDataDirectory(path) }

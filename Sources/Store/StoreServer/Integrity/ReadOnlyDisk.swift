@@ -4,7 +4,6 @@ import Linux
 /// The files of a data directory, opened without write access.
 final class ReadOnlyDisk: Disk {
   private let directory: String
-  /// The directory that contains `wal/`.
   private let walParent: String
 
   init(_ directory: String, walParent: String) {

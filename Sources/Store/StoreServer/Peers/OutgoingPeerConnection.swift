@@ -52,8 +52,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
     self.transport = transport
   }
 
-  /// Updates the peer's name and URLs. An established connection is kept, because the peer may not
-  /// have moved yet.
+  /// An established connection is kept, because the peer may not have moved yet.
   func update(name: String, urls: [MemberURL]) {
     self.name = name
     guard urls != self.urls else { return }

@@ -43,7 +43,6 @@ public struct PeerFrameReader: Sendable {
 
   public init() {}
 
-  /// The number of buffered bytes of an incomplete frame.
   public var partialBytes: Int { partial.count }
 
   /// Consumes received bytes and appends each completed payload to `payloads`. A payload that lies

@@ -40,7 +40,6 @@ public struct PeerHandshake: Equatable, Sendable {
   /// "KEELPEER", which distinguishes a peer from a client that connects by mistake.
   static let magic: UInt64 = 0x5245_4550_4C45_454B
   public static let version: UInt16 = 1
-  /// The exact size of an encoded hello.
   public static let encodedBytes = 36
 
   public var encoded: Bytes {

@@ -76,7 +76,6 @@ public enum EtcdOptions {
     }
   }
 
-  /// Converts a configuration file to command-line arguments.
   static func commandLineArguments(in text: Bytes) throws -> [String] {
     let documents = try YAMLDocument.documents(in: YAMLEncoding.convertToUTF8(text)).map(\.value)
       .filter { $0 != .null }

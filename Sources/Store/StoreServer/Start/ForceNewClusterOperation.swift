@@ -14,7 +14,6 @@ enum ForceNewClusterOperation {
   static let marker = "rescued"
   private static let queryTimeout = Duration.seconds(2)
 
-  /// Returns whether `--force-new-cluster` takes effect at this start.
   static func shouldRun(_ configuration: StoreConfiguration) -> Bool {
     configuration.forcesNewCluster && !Files.exists("\(configuration.dataDirectory)/\(marker)")
   }

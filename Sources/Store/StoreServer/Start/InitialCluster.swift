@@ -55,8 +55,7 @@ public struct InitialCluster: Equatable, Sendable {
 
   func member(named name: String) -> Member? { members.first { $0.name == name } }
 
-  /// Returns the member with this name. Throws if there is none, or if its peer URLs differ from
-  /// `advertised`.
+  /// Throws if there is no such member, or if its peer URLs differ from `advertised`.
   public func member(
     named name: String, advertising advertised: [MemberURL]
   ) throws(ConfigurationError) -> Member {

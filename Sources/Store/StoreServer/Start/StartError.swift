@@ -41,7 +41,6 @@ package enum StartError: Error {
 }
 
 extension StartError {
-  /// The error message, with the affected path or URL and the suggested fix.
   package var description: String {
     switch self {
     case .cannotListen(let url, .addressInUse):
@@ -187,7 +186,6 @@ extension StartError {
     }
   }
 
-  /// The advice for a member whose data is lost.
   static func replacementAdvice(of name: String) -> String {
     "Run 'keelson store member replace \(name)' with --endpoints set to a healthy member. "
       + "Then start this member with an empty data directory; it copies the data from the "

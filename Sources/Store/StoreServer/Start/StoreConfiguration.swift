@@ -19,7 +19,6 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let mayBootstrap: Bool
   public let forcesNewCluster: Bool
   public let learnersMax: Int
-  /// The etcd flags that were given and have no effect on this store.
   public let ignoredFlags: [String]
   /// Messages about other settings that have no effect, for the log.
   public internal(set) var warnings: [String]
@@ -44,7 +43,6 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let watchProgressInterval: Duration
   /// The JSON file with a new cluster's certificate roles.
   public let certificateRolesFile: String?
-  /// The path of `--encryption-key-file`, or empty if it is not set.
   public let encryptionKeyFile: String
   let log: StoreLogOptions
   let keepAlive: KeepAlive
@@ -67,7 +65,6 @@ public struct StoreConfiguration: Equatable, Sendable {
     }
   }
 
-  /// The etcd version that the store reports to clients.
   public static var etcdVersion: String { MemberConfiguration.etcdVersion }
 
   /// The request timeout: as in etcd, 5 s plus two election timeouts.
@@ -163,7 +160,6 @@ extension StoreConfiguration {
       help: "timeout for the response to a keepalive ping")
   }
 
-  /// Declares the flags that `initialCluster` reads.
   static func declareInitialClusterFlags(_ flags: inout FlagSet) {
     flags.declare(
       "name", .text, default: "default", help: "name of this member, as listed in --initial-cluster"
@@ -359,7 +355,6 @@ extension StoreConfiguration {
     values.text("data-dir").isEmpty ? "\(values.text("name")).etcd" : values.text("data-dir")
   }
 
-  /// Returns the initial members of the cluster, and this member's entry among them.
   static func initialCluster(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (InitialCluster, InitialCluster.Member) {

@@ -56,7 +56,6 @@ struct StoreLogOptions: Equatable, Sendable {
     if outputs.isEmpty { outputs = [.stream(.error)] }
   }
 
-  /// Returns a logger that passes formatted lines to `sink`.
   func makeLogger(sink: @escaping @Sendable (String) -> Void) -> Logger {
     guard isJSON else { return Logger("store", minimum: level, sink: sink) }
     return Logger("store", minimum: level) { sink(Self.convertLineToJSON($0)) }
@@ -73,7 +72,6 @@ struct StoreLogOptions: Equatable, Sendable {
     return JSONValue.object(JSONObject(members)).text()
   }
 
-  /// Returns a warning for each file that cannot be opened.
   func fileOpenWarnings() -> [String] {
     outputs.compactMap { output in
       guard case .file(let path) = output else { return nil }

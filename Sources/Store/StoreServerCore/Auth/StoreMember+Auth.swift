@@ -60,7 +60,7 @@ extension StoreMember {
     }
   }
 
-  /// Handles UserAdd or UserChangePassword. A request is resubmitted once its password is hashed.
+  /// A request is resubmitted once its password is hashed.
   private mutating func handlePasswordChange(
     _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {

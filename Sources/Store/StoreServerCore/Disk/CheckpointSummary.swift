@@ -7,7 +7,6 @@ public struct CheckpointSummary: Sendable {
   /// A revision that the member had reached. Nil if the manifest is damaged or its key is missing.
   public let revision: Int64?
 
-  /// The manifest's path within a data directory.
   public static var file: FilePath { CheckpointManifest.file }
 
   public init(_ stored: Bytes, encryption: EncryptionAtRest) {

@@ -14,7 +14,7 @@ public struct EncryptionAtRest: Sendable {
   static let headerBytes = 16
   private static let magic: Bytes = "KEELENC\n"
 
-  /// Creates the encryption settings. The `previous` keys are used only for decryption.
+  /// The `previous` keys are used only for decryption.
   public init(current: (any EncryptionKey)? = nil, previous: [any EncryptionKey] = []) {
     self.current = current
     keys = current.map { [$0] + previous } ?? previous

@@ -24,7 +24,6 @@ public struct MemberIdentity: Equatable, Sendable {
     return buffer.take()
   }
 
-  /// Reads the identity of a data directory, or returns nil if it has none.
   public static func read(from disk: any Disk) throws(MemberError) -> MemberIdentity? {
     try MemberDirectory.readIdentity(on: disk)
   }
@@ -58,7 +57,7 @@ enum MemberDirectory {
     case member
   }
 
-  /// Checks the directory. Throws if it belongs to another member, or has data but no identity.
+  /// Throws if the directory belongs to another member, or has data but no identity.
   static func inspect(
     _ configuration: MemberConfiguration, _ disk: any Disk
   ) throws(MemberError) -> Content {

@@ -22,7 +22,7 @@ extension StoreMember {
       raft.snapshotMetadata(at: applied.index), of: keySpace, logBytes: log.flushedBytes)
   }
 
-  /// Handles a completed checkpoint write. After the manifest, the previous checkpoint is released.
+  /// After the manifest is written, the previous checkpoint is released.
   mutating func handleCheckpointWrite() {
     guard let (stored, bytes) = checkpoint.completeWrite() else { return }
     snapshots.releaseSegmentsIfIdle()

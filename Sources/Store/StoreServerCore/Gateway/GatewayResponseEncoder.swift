@@ -7,7 +7,6 @@ public import Protobuf
 /// Zero values are omitted, 64-bit integers are strings, and bytes are base64. The elements of a
 /// repeated field must be adjacent and not packed, which holds for every response of the store.
 public struct GatewayResponseEncoder: Sendable {
-  /// The state of a JSON object that is being written.
   private struct JSONObjectProgress: Sendable {
     var isEmpty = true
     /// The repeated field whose array is still open, or 0.

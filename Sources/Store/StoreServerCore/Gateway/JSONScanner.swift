@@ -4,7 +4,6 @@ import Base
 struct JSONScanner {
   typealias Failure = GatewayRequestError
 
-  /// A JSON number that has an integer value.
   struct Integer {
     let isNegative: Bool
     let magnitude: UInt64
@@ -130,7 +129,6 @@ struct JSONScanner {
 
   // MARK: - Numbers
 
-  /// The parts of a number's text, as ranges of the input.
   private struct NumberParts {
     let isNegative: Bool
     let integerPart: Range<Int>

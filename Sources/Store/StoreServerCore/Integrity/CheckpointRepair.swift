@@ -12,7 +12,6 @@ import WAL
 /// keeps its ID, and the repair needs neither a leader nor a quorum. Disk access blocks.
 public struct CheckpointRepair {
   public private(set) var isFinished = false
-  /// The peer that files are fetched from.
   public var source: NodeID { peers[attempts % peers.count] }
 
   private let configuration: MemberConfiguration

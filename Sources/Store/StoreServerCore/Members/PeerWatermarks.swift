@@ -17,7 +17,7 @@ public struct PeerWatermarks {
   private static let magic: Bytes = "KEELPRM\n"
   private static let version: UInt32 = 1
 
-  /// Reads the watermarks from a data directory. Blocks.
+  /// Blocks.
   public init(on disk: any Disk) {
     do {
       let bytes = try disk.read(Self.file, offset: 0, count: 16 << 10)

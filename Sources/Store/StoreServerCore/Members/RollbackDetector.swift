@@ -17,7 +17,6 @@ struct RollbackDetector {
   private var durableTerm: Term
   private var watermarks: PeerWatermarks
   private var ticks = 0
-  /// The earliest time of the next write of the watermarks.
   private var nextWrite: Instant
 
   init(startup: DiskWatermark, watermarks: PeerWatermarks, at now: Instant) {
@@ -31,13 +30,13 @@ struct RollbackDetector {
 
   mutating func scheduleWrite(at instant: Instant) { nextWrite = instant }
 
-  /// Counts a tick. Watermarks are exchanged once per `period` ticks.
+  /// Watermarks are exchanged once per `period` ticks.
   mutating func tick(period: Int) -> (isExchangeDue: Bool, isPingDue: Bool) {
     ticks += 1
     return (ticks % period == 0, ticks / period % Self.exchangesPerPing == 1)
   }
 
-  /// Returns the frame for a peer. `index` is the last one that is committed and durable.
+  /// `index` is the last index that is committed and durable.
   func frame(for peer: NodeID, index: LogIndex) -> PeerFrame {
     let position = DurableRaftPosition(term: durableTerm, index: index)
     let own = DiskWatermark(incarnation: startup.incarnation, position: position)

@@ -9,7 +9,7 @@ public struct DeployTarget: Sendable {
   /// The Rollout that manages the workload, which may be the workload itself.
   private let rollout: JSONValue?
 
-  /// Creates a target for a workload. `rollout` is the Rollout of the same name, if there is one.
+  /// `rollout` is the Rollout of the same name, if there is one.
   public init(_ object: JSONValue, rollout: JSONValue? = nil) {
     self.object = object
     let isManagedByRollout =
@@ -45,7 +45,6 @@ public struct DeployTarget: Sendable {
     ]
   }
 
-  /// Returns the progress of an image's rollout, after the image was set on the container.
   public func rolloutOutcome(of image: String, in container: String) -> StepOutcome {
     guard self.image(of: container) == image else {
       let reason = rollout?.at("status", "failure").string

@@ -11,7 +11,6 @@ public struct IgnoreRules: Sendable {
   /// The literal prefix, up to the first wildcard, of each pattern that starts with `!`.
   private var exceptionStems: [String] = []
 
-  /// An error for a line that is not a valid pattern.
   public struct InvalidPatternError: Error, Equatable, CustomStringConvertible {
     let line: Int
 
@@ -49,7 +48,6 @@ public struct IgnoreRules: Sendable {
     exceptionStems.contains { $0.hasPrefix(bytes: directory + "/") || directory.hasPrefix($0) }
   }
 
-  /// Translates a pattern into a regular expression.
   private static func regularExpression(of glob: String) -> String {
     func regexEscaped(_ character: Character) -> String {
       (#"\.+*?()|[]{}^$"#.contains(character) ? "\\" : "") + String(character)

@@ -33,8 +33,7 @@ struct PipelineJobs {
     return makeJob("build", [fetcher, builder.merging(["resources": build.at("resources")])])
   }
 
-  /// Returns a test Job. The test runs in the built image or, if it specifies its own image, in the
-  /// source directory.
+  /// The test runs in the built image or, if it specifies its own image, in the source directory.
   func testJob(_ test: JSONValue, of release: Release) -> StepJob {
     let built = JSONValue.optionalString(release.status.image)
     let fetcher = gitContainer(
@@ -76,8 +75,7 @@ struct PipelineJobs {
     return job
   }
 
-  /// Returns the revision to fetch. Once a commit is known, all Jobs use it, even if the branch has
-  /// moved.
+  /// Once a commit is known, all Jobs use it, even if the branch has moved.
   private func revision(of release: Release) -> String {
     release.status.commit?.id ?? release.revision ?? pipeline.head
   }

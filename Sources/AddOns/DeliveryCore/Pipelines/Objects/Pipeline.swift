@@ -13,7 +13,6 @@ public struct Pipeline: Sendable {
 
   public static let collection = FollowedCollection("keelson.dev/v1", "Pipeline")
 
-  /// One stage of each release.
   enum Stage: Hashable {
     case build
     /// The value is an entry of `spec.tests`.
@@ -57,7 +56,7 @@ public struct Pipeline: Sendable {
   /// The interval between polls of the repository. 0 disables polling.
   public var pollSeconds: Int64 { spec.at("source", "pollSeconds").int64 ?? 0 }
 
-  /// The build spec. The image has the tag `candidate` until it has passed the tests.
+  /// The image has the tag `candidate` until it has passed the tests.
   var buildSpec: BuildSpec {
     let build = spec.at("build")
     var buildSpec = BuildSpec(repository: name)
@@ -88,8 +87,7 @@ public struct Pipeline: Sendable {
       ]))
   }
 
-  /// Returns the highest release number. The status records it, so that a deleted release's name is
-  /// not reused.
+  /// The status records the highest number, so that a deleted release's name is not reused.
   func highestReleaseNumber(of releases: [Release]) -> Int64 {
     releases.map(\.number).reduce(object.at("status", "lastNumber").int64 ?? 0, max)
   }
@@ -98,8 +96,7 @@ public struct Pipeline: Sendable {
 extension JSONValue {
   var ownerMetadata: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
 
-  /// Returns the name of a Job of this object. A UID prefix distinguishes it from the Job of a
-  /// deleted object with the same name.
+  /// A UID prefix distinguishes the Job from that of a deleted object with the same name.
   func jobName(for step: String) -> String {
     "\(name)-\(step)-\(uid.prefix(5))"
   }

@@ -25,7 +25,6 @@ public struct ReleaseStatus: Hashable, Sendable {
   var commit: GitCommit?
   /// The image reference by digest.
   var image: String?
-  /// The last log lines of the failed step.
   var lastLines: String?
   /// Whether the image was set on the workload. It is set only once, because setting it again would
   /// restart a canary that was rolled back.

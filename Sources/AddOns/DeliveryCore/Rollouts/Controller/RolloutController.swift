@@ -140,7 +140,6 @@ struct RolloutResponses {
   /// The reason why a plan was rejected, by its subject.
   var rejections: [String: String] = [:]
 
-  /// Returns the responses that the step still needs, or nil if there are none.
   func responsesStillNeeded(for step: ReconcileResult) -> RolloutResponses? {
     let retained = RolloutResponses(
       responses: responses.filter { step.queries.contains($0.key) },

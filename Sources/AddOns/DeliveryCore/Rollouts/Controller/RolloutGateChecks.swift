@@ -21,8 +21,7 @@ struct RolloutGateChecks {
   static let attemptLabel = "keelson.dev/rollout-attempt"
   private static let queryPath =
     "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
-  /// The timeout of a query. With the default interval, an unresponsive monitor rolls a canary back
-  /// within 10 s.
+  /// With the default interval, an unresponsive monitor rolls a canary back within 10 s.
   private static let queryTimeout = Duration.seconds(4)
 
   init(

@@ -19,7 +19,6 @@ extension FollowedCollection {
 
   public static let ofRollouts = [rollouts, deployments, replicaSets, services, gateJobs]
 
-  /// Returns the address in this collection that has the object's name and namespace.
   func address(like object: JSONValue) -> ObjectAddress {
     address(of: object.name, in: object.namespace)
   }

@@ -20,7 +20,6 @@ extension RolloutAndDeployment {
     }
   }
 
-  /// Returns the Services that select the pods of any of these workloads, each once.
   static func services(selecting workloads: [StoredObject], in cache: ControllerCache)
     -> [StoredObject]
   {
@@ -31,7 +30,6 @@ extension RolloutAndDeployment {
     }.filter { seen.insert($0.key).inserted }
   }
 
-  /// Returns the names of the Deployments that have a ReplicaSet whose pods the Service selects.
   static func deploymentNames(selectedBy service: StoredObject, in cache: ControllerCache)
     -> [String]
   {

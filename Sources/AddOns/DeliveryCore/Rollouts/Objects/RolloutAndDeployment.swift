@@ -20,7 +20,6 @@ struct RolloutAndDeployment {
   /// The Deployment annotation with the generation of the Rollout from which it was generated.
   private static let generationAnnotation = "keelson.dev/rollout-generation"
 
-  /// Returns nil unless the Rollout exists and is not being deleted.
   init?(named name: String, in namespace: String, _ cache: ControllerCache) {
     guard let rollout = cache.object(of: .rollouts, named: name, in: namespace),
       !rollout.isBeingDeleted
@@ -40,7 +39,6 @@ struct RolloutAndDeployment {
   /// Whether several versions have pods or may get some, so that Services need weights.
   var needsWeights: Bool { workload.flatMap { progress?.hasOnlyStablePods(in: $0) } == false }
 
-  /// The reason why the Rollout and the Deployment cannot work together.
   var blocker: String? {
     if isGenerated {
       guard AppsV1.Deployment(value: deployment).spec.strategy.type == "Recreate" else {
@@ -82,7 +80,6 @@ struct RolloutAndDeployment {
     ]
   }
 
-  /// Returns the writes that remove the Deployment's replica override and its generated Rollout.
   static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
     let writes = FollowedCollection.deployments.annotationWrites(
       deployment, ReplicaOverride.annotation, nil)

@@ -41,7 +41,6 @@ struct RolloutTarget {
     self[hash]?.available ?? 0 >= ReplicaOverride.podCount(atPercent: Int64(percent), of: replicas)
   }
 
-  /// Returns whether the Service selects the pods of a version.
   func isSelectedByService(_ service: JSONValue) -> Bool {
     let selector = CoreV1.Service(value: service).spec.selector.entries
     return !selector.isEmpty

@@ -21,7 +21,6 @@ struct RolloutProgress: Hashable {
   /// The rolled-back version whose template the Deployment still has. It must be replaced with the
   /// template of `desiredVersion`.
   var rolledBack: String?
-  /// The reason why the last attempt was rolled back.
   var failure: String?
   /// The version of the last attempt that was rolled back. `retry` starts it again.
   var failed: String?

@@ -18,7 +18,7 @@ extension JSONField {
     try convertValue("a string") { $0 == "" ? nil : $0.string }
   }
 
-  /// Reads a duration. A number without a unit is in seconds.
+  /// A number without a unit is in seconds.
   func readDuration() throws(Failure) -> Duration? {
     guard isPresent else { return nil }
     let text = value.string ?? value.text()

@@ -18,8 +18,7 @@ struct RolloutGate: Hashable {
     case job(JSONValue)
   }
 
-  /// Reads the gates of an analysis. `others` lists the fields that the analysis may have in
-  /// addition to `metrics`.
+  /// `others` lists the fields that the analysis may have in addition to `metrics`.
   static func parseAll(in analysis: JSONField, beside others: [String] = [])
     throws(JSONFieldError) -> [RolloutGate]
   {

@@ -6,7 +6,7 @@ import JSON
 ///
 /// The field names are those of Argo Rollouts.
 struct RolloutStrategy: Hashable {
-  /// The steps. The last one always sets the weight 100.
+  /// The last step always sets the weight 100.
   private(set) var steps: [Step] = []
   /// The gates that are measured alongside the steps, from the step `backgroundStart` on.
   private(set) var background: [RolloutGate] = []

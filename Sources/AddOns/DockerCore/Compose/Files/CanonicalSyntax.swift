@@ -71,8 +71,7 @@ enum CanonicalSyntax {
     }
   }
 
-  /// Applies a conversion at a path. An invalid value is left unchanged, and is reported where it
-  /// is read.
+  /// An invalid value is left unchanged, and is reported where it is read.
   private static func apply(
     _ convert: Conversion, to field: ComposeField, at path: ArraySlice<Substring>
   )

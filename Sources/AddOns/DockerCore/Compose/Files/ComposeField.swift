@@ -17,8 +17,7 @@ public struct ComposeField: Sendable {
     case mapping([ComposeField])
   }
 
-  /// Creates a field from a parsed value. `locate` returns the source location of a path such as
-  /// `[services][web][ports][0]`.
+  /// `locate` returns the source location of a path such as `[services][web][ports][0]`.
   init(_ value: JSONValue, name: String, path: String = "", locate: (String) -> String) {
     self.name = name
     location = locate(path)
@@ -49,7 +48,7 @@ public struct ComposeField: Sendable {
     }
   }
 
-  /// Accesses a member. A member with a null value counts as absent.
+  /// A member with a null value counts as absent.
   public subscript(name: String) -> ComposeField? {
     get { members.first { $0.name == name && !$0.isNull } }
     set {

@@ -1,7 +1,7 @@
 import Base
 
 extension StringProtocol where SubSequence == Substring {
-  /// Splits at the first separator. The tail is nil if there is none.
+  /// The tail is nil if there is no separator.
   public func splitOnce(at separator: Unicode.Scalar) -> (head: String, tail: String?) {
     guard let (head, tail) = split(atFirst: separator) else { return (String(self), nil) }
     return (String(head), String(tail))

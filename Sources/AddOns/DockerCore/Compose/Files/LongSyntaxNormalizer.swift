@@ -5,7 +5,6 @@ import JSON
 ///
 /// Merging and reading then do not need to handle the short forms. The rewrite is idempotent.
 struct LongSyntaxNormalizer {
-  /// The base directory of relative paths.
   let directory: String
   let home: String?
 
@@ -145,7 +144,6 @@ struct LongSyntaxNormalizer {
     written.error("Windows drive letters are not supported; use a path such as ./data")
   }
 
-  /// Wraps a single value in a mapping with the given key.
   static func wrapInMapping(_ written: ComposeField, in key: String) -> ComposeField {
     written.isMapping ? written : written.withValue([key: written.json])
   }

@@ -3,7 +3,6 @@ public import JSON
 
 /// Changes that command-line flags make to a loaded document.
 extension ProjectLoader {
-  /// Returns the document with settings merged into the services that `selects` accepts.
   public func overriding(
     _ document: ComposeField, with settings: JSONValue, where selects: (ComposeField) -> Bool
   ) throws(ComposeFinding) -> ComposeField {

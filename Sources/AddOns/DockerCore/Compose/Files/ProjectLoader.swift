@@ -27,8 +27,8 @@ public struct ProjectLoader {
     "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml",
   ]
 
-  /// Creates a loader. `directory` is the working directory. `read` receives absolute paths, and
-  /// returns nil if the file does not exist.
+  /// `directory` is the working directory. `read` receives absolute paths, and returns nil if the
+  /// file does not exist.
   public init(
     directory: String, environment: [String: String], read: @escaping (String) throws -> Bytes?
   ) {
@@ -185,7 +185,7 @@ public struct ProjectLoader {
     }
   }
 
-  /// Reads a file that must exist. If it is missing, the error points to `field`.
+  /// If the file is missing, the error points to `field`.
   func readContents(ofRequired path: String, for field: ComposeField? = nil) throws(ComposeFinding)
     -> Bytes
   {

@@ -13,7 +13,6 @@ public struct ComposeSchema: Sendable {
   /// The schemas of keys that contain mappings, or lists of mappings. `*` matches any key.
   private let nested: [String: ComposeSchema]
 
-  /// Whether the mappings are the elements of a list.
   private let isListElement: Bool
 
   public init(

@@ -11,7 +11,6 @@ public struct Mount: Sendable {
   var propagation: String?
   /// The permissions of an entry of `devices`.
   var deviceAccess: String?
-  /// Whether a new volume is initialized with the image's files at the target path.
   var copiesImage = false
   /// The number of replicas whose directories in the volume have already been initialized with the
   /// image's files.
@@ -99,7 +98,6 @@ extension Mount {
     isReadOnly = (options ?? "").split(byte: ",").last { $0 == "ro" || $0 == "rw" } == "ro"
   }
 
-  /// A warning that names the options of a `tmpfs` entry that have no effect.
   static func ignoredOptionsWarning(tmpfs field: ComposeField) throws(ComposeFinding)
     -> ComposeFinding?
   {

@@ -2,7 +2,6 @@ import Base
 import JSON
 
 extension Project {
-  /// The findings for all keys that are unknown, unsupported or without effect.
   public var findings: [ComposeFinding] {
     var all = ComposeSchema.project.findings(in: document)
     all += ["volumes", "networks", "secrets", "configs"].flatMap(nameCollisions)

@@ -60,7 +60,6 @@ public struct Project: Sendable {
 
   public func service(named name: String) -> Service? { services.first { $0.name == name } }
 
-  /// Returns the services whose dependencies have all started.
   public func startableServices(after started: Set<String>) -> [Service] {
     let outstanding = Set(services.map(\.name)).subtracting(started)
     return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }

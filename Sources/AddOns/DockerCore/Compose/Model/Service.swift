@@ -6,7 +6,7 @@ import Objects
 /// One service of a project: its image, replica count and configuration.
 public struct Service: Sendable {
   public let field: ComposeField
-  /// The image. It may be nil until the service is built.
+  /// The image may be nil until the service is built.
   public var image: String?
   public let build: ComposeBuildSettings?
   public var replicas: Int
@@ -45,7 +45,6 @@ public struct Service: Sendable {
 
   struct Network {
     let name: String
-    /// Whether the network has no external connectivity.
     var isInternal = false
     /// Whether other projects can be members of the network.
     var isExternal = false

@@ -8,8 +8,7 @@ struct ServicePodSettings {
   private(set) var pod = CoreV1.PodSpec.empty
   private(set) var container = CoreV1.Container.empty
   private(set) var annotations: [String: String] = [:]
-  /// The extra hosts. An address may be `host-gateway`, which is resolved only when the node is
-  /// known.
+  /// An address may be `host-gateway`, which is resolved only when the node is known.
   private(set) var hosts: [(name: String, address: String)] = []
   private(set) var findings: [ComposeFinding] = []
 

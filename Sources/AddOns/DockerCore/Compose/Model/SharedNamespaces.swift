@@ -9,7 +9,6 @@ struct SharedNamespaces {
   private(set) var ofHost: Set<Kind> = []
   /// For each namespace that this service joins, the name of the service that owns it.
   private(set) var owners: [Kind: String] = [:]
-  /// Whether another service joins a namespace of this one.
   private(set) var isJoined = false
   private(set) var dependencies: [ServiceDependency] = []
   private(set) var findings: [ComposeFinding] = []
@@ -57,6 +56,5 @@ struct SharedNamespaces {
 }
 
 extension ContainerControl.Namespace {
-  /// The key that configures this namespace in a Compose service.
   var key: String { self == .network ? "network_mode" : rawValue }
 }

@@ -20,7 +20,6 @@ public enum ComposeMetadata {
   /// The annotation of a workload that lists, separated by spaces, the services whose restart also
   /// restarts this workload.
   static let restartsWith = "compose.keelson.dev/restarts-with"
-  /// The annotation of a workload with its service's `configurationDigest`.
   static let configuration = "compose.keelson.dev/configuration"
   /// The label of a namespace whose pods may have static addresses and shared Linux namespaces.
   public static let sharing = "keelson.dev/allow-pod-sharing"

@@ -127,8 +127,8 @@ extension ProjectTranslation {
     return .array(ports)
   }
 
-  /// Returns a readiness probe. It is not a liveness probe, because Docker does not restart
-  /// unhealthy containers.
+  /// The health check is not a liveness probe, because Docker does not restart unhealthy
+  /// containers.
   private func readinessProbe(_ check: ComposeHealthCheck) -> JSONValue {
     [
       "exec": ["command": .stringArray(check.command)],

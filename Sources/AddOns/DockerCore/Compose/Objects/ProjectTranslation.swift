@@ -45,7 +45,6 @@ public struct ProjectTranslation: Sendable {
       + project.services.flatMap { containerNameServices(of: $0, except: usedNames) }
   }
 
-  /// Returns the labels that select the service's pods.
   public func labels(of service: Service) -> [String: String] {
     [ComposeMetadata.project: project.name, ComposeMetadata.service: service.objectName]
   }

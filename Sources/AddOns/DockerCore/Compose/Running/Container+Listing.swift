@@ -4,7 +4,6 @@ import KubeClientCore
 import Objects
 
 extension Container {
-  /// A port of the container that is reachable on the host.
   public struct PublishedPort: Sendable, CustomStringConvertible {
     public let address: String
     public let published: Int64
@@ -14,7 +13,7 @@ extension Container {
     public var description: String { "\(address):\(published)->\(target)/\(transport)" }
   }
 
-  /// Returns the published ports. The project's Services have the node ports.
+  /// The project's Services have the node ports.
   public func publishedPorts(_ services: [JSONValue]) -> [PublishedPort] {
     guard !isFinished else { return [] }
     let fixed = spec.ports.filter { $0.hostPort != 0 }.map {
@@ -84,7 +83,6 @@ extension Container {
     "ContainerName": "CONTAINER", "Repository": "REPOSITORY", "Tag": "TAG", "ID": "DIGEST",
   ]
 
-  /// The fields of `compose images`.
   public var imageFields: JSONValue {
     let parts = image.withImageTag.split(atLast: ":")
     return [

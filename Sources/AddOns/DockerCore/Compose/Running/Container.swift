@@ -92,7 +92,6 @@ public struct Container: Hashable, Sendable {
     if case .running = state { true } else { false }
   }
 
-  /// Whether commands can choose their user.
   public var allowsAnyUser: Bool {
     spec.env.contains { $0.name == ContainerControl.anyUserVariable }
   }

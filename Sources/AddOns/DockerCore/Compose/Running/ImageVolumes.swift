@@ -58,7 +58,7 @@ public struct ImageVolumes: Sendable {
       ["spec": translation.podTemplate(of: service).at("spec").helperPodSpec(container: container)])
   }
 
-  /// Adds the images' volumes to the services. `inspected` has a report for each image name.
+  /// `inspected` has a report for each image name.
   public mutating func addMounts(_ inspected: [String: InspectedImageSettings])
     throws(ComposeFinding)
   {

@@ -6,7 +6,6 @@ import Objects
 /// The settings of an image, as a node reports them in the status of a short-lived pod that runs
 /// the image.
 public struct InspectedImageSettings: Sendable {
-  /// The `VOLUME` paths.
   let volumes: [String]
   /// The `Healthcheck` of the image's configuration, or null.
   var healthCheck = JSONValue.null
@@ -28,7 +27,6 @@ public struct InspectedImageSettings: Sendable {
     (healthCheck, id) = (JSONValue(annotation: entries[false]?.first), status.imageID)
   }
 
-  /// Reads the report that was recorded in a workload.
   init?(workload: JSONValue) {
     guard let paths = JSONValue(annotation: workload.annotation(ComposeMetadata.imageVolumes)).array
     else {

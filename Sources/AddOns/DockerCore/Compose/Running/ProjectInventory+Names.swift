@@ -6,7 +6,6 @@ public import KubeClientCore
 // workloads record their original names, which keeps one from being used or deleted in place of the
 // other.
 extension ProjectInventory {
-  /// Returns the name of another project that has objects in this namespace.
   public func conflictingProjectName(otherThan givenName: String) -> String? {
     objects.values.filter { $0.label(ComposeMetadata.project) == project }
       .compactMap { $0.annotation(ComposeMetadata.projectName) }.filter {

@@ -146,7 +146,6 @@ public struct ProjectInventory: Sendable {
     return ownedObjects { _, found in found.owningService.map { !known.contains($0) } ?? false }
   }
 
-  /// Returns the service's mounts whose volumes have not been initialized from the image yet.
   public func uninitializedMounts(of service: Service) -> [Mount] {
     let mounts = service.mounts.compactMap { mount -> Mount? in
       guard mount.copiesImage, let volume = mount.volume else { return nil }

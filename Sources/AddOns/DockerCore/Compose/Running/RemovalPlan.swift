@@ -6,7 +6,6 @@ public import KubeClientCore
 /// because other Compose files may have started services and volumes in the same project.
 public struct RemovalPlan: Sendable {
   public private(set) var removals: [ObjectAddress]
-  /// Messages about the objects that are kept.
   public private(set) var messages: [String] = []
 
   /// Plans the removal of individual services, given by their object names. Named volumes are kept.
@@ -91,7 +90,6 @@ extension JSONValue {
     }
   }
 
-  /// Returns the claims, Secrets and ConfigMaps that this pod or pod template mounts.
   fileprivate func mountedObjects(in namespace: String) -> [ObjectAddress] {
     let sources = [
       (ProjectInventory.claimKind, "persistentVolumeClaim", "claimName"),

@@ -89,7 +89,6 @@ public struct ServiceWorkload: Sendable {
       && (1..<max(replicas, 1)).contains(containers.count { !$0.isFinished })
   }
 
-  /// Throws if the service has an exited replica that `start` and `up` cannot restart.
   public func checkNoExitedReplica() throws(ComposeFinding) {
     guard hasExitedReplica else { return }
     throw ComposeFinding(
@@ -129,7 +128,6 @@ public struct ServiceWorkload: Sendable {
       || isActive && containers.allSatisfy(\.isFinished)
   }
 
-  /// The write that starts an inactive or stuck service.
   public var startWrite: APIWrite {
     let generated: JSONValue = [
       "labels": [
@@ -216,7 +214,6 @@ public struct ServiceWorkload: Sendable {
     }
   }
 
-  /// Groups the workloads so that each depends only on those of earlier groups.
   public static func groupedByStartOrder(_ workloads: [Self]) -> [[Self]] {
     var (groups, rest): ([[Self]], _) = ([], workloads)
     while !rest.isEmpty {

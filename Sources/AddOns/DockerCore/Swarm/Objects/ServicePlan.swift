@@ -10,7 +10,6 @@ public struct ServicePlan: Sendable {
   public private(set) var translation: ProjectTranslation
   /// The objects to delete first.
   public private(set) var obsolete: [ObjectAddress] = []
-  /// The objects that must exist before the first pod starts.
   public private(set) var supportingObjects: [JSONValue]
   public private(set) var workload: JSONValue = .null
 

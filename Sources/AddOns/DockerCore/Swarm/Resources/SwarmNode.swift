@@ -8,7 +8,6 @@ public struct SwarmNode: SwarmResource {
   let isManager: Bool
 
   public enum Availability: String, Sendable {
-    /// The node accepts new tasks.
     case active
     /// The node is cordoned, and keeps its tasks.
     case pause

@@ -51,7 +51,6 @@ extension SwarmResource {
 }
 
 extension Array where Element: SwarmResource {
-  /// Finds a resource by its name, or else by the beginning of its ID.
   public func findByNameOrID(_ noun: String, _ reference: String) throws(SwarmError) -> Element {
     if let named = first(where: { $0.name == reference }) { return named }
     let found = filter { !reference.isEmpty && $0.id.hasPrefix(reference) }

@@ -12,8 +12,7 @@ public struct SwarmService: SwarmResource {
   /// Whether the cluster has restored the template from before the last update.
   let isReverted: Bool
 
-  /// Reads a service from its workload. The published ports are looked up in `networkServices`,
-  /// which are Kubernetes Services.
+  /// The published ports are looked up in `networkServices`, which are Kubernetes Services.
   public init(_ workload: JSONValue, networkServices: [JSONValue] = []) throws(SwarmError) {
     let record = workload.record
     guard let written = SwarmServiceSpec(record: record[at: "spec"]) else {

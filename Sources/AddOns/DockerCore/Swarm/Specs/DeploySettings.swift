@@ -5,8 +5,7 @@ struct DeploySettings {
   let placement: SwarmPlacement
   let update: UpdatePolicy
   let rollback: UpdatePolicy
-  /// Whether the service has a virtual IP. A virtual IP forwards only declared ports, so it is used
-  /// only if the file requests it.
+  /// A virtual IP forwards only declared ports, so it is used only if the file requests it.
   let hasVirtualIP: Bool
   private(set) var findings: [ComposeFinding] = []
 

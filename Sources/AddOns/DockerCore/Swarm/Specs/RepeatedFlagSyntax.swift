@@ -32,8 +32,8 @@ enum RepeatedFlagSyntax {
     }
   }
 
-  /// Removes an entry. As in Docker, a port or a mount is identified by its target, and a missing
-  /// entry is not an error.
+  /// As in Docker, a port or a mount is identified by its target, and a missing entry is not an
+  /// error.
   func remove(_ value: String, from collection: inout JSONValue) {
     func drop(where matches: (JSONValue) -> Bool) {
       collection = .array(collection.elements.filter { !matches($0) })

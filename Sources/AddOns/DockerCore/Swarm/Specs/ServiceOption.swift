@@ -27,10 +27,8 @@ struct ServiceOption {
 
   private static let ignored = "ignored; accepted for Docker compatibility"
 
-  /// The help of the `-add` flag of `service update`.
   var additionHelp: String { help == Self.ignored ? help : "add \(help)" }
 
-  /// The help of the `-rm` flag of `service update`.
   var removalHelp: String { Self.removalHelps[flag] ?? help }
 
   private static let removalHelps = [

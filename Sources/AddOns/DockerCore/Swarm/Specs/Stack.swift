@@ -15,8 +15,8 @@ public struct Stack: Sendable {
     "build", "container_name", "depends_on", "links", "restart", "volumes_from",
   ]
 
-  /// Reads a stack from a project. `contents` has the data of the secrets and configs that are not
-  /// external. If `resolvesImages` is false, a node does not pull images that it already has.
+  /// `contents` has the data of the secrets and configs that are not external. If `resolvesImages`
+  /// is false, a node does not pull images that it already has.
   public init(
     _ name: String, project: Project, contents: [FileObjectReference: Bytes],
     resolvesImages: Bool = true

@@ -16,7 +16,6 @@ public struct SwarmServiceSpec: Hashable, Sendable {
   /// The names of the per-namespace copies of secrets and configs that pods mount, by section and
   /// by original name.
   var copies: JSONValue = [:]
-  /// The number of updates with `--force`.
   public var forcedCount = 0
 
   public var name: String { stack.map { "\($0)_\(key)" } ?? key }

@@ -60,7 +60,7 @@ struct MarathonLabelSelector {
     }
   }
 
-  /// Splits a selector into tokens. A backslash escapes the next character.
+  /// A backslash escapes the next character.
   private static func tokens(in text: String) -> [Token] {
     var tokens: [Token] = []
     var (rest, word) = (text[...], "")

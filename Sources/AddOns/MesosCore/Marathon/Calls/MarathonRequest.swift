@@ -9,7 +9,7 @@ public struct DeploymentRequester: Equatable, Sendable {
   let method: String
   let path: String
 
-  /// Creates a caller. `path` must already be percent-decoded.
+  /// `path` must already be percent-decoded.
   public init(user: String = "", address: String = "", method: String = "", path: String = "") {
     self.user = user
     self.address = address
@@ -42,7 +42,7 @@ public struct MarathonRequest: Sendable {
     Set(query.values(of: "embed").compactMap { $0.split(byte: ".").last.map(String.init) })
   }
 
-  /// Parses the body. As in Marathon, null means a missing field, and the last duplicate key wins.
+  /// As in Marathon, null means a missing field, and the last duplicate key wins.
   func parseBody() throws(MarathonError) -> JSONValue {
     var options = JSONOptions()
     options.depthMax = 64

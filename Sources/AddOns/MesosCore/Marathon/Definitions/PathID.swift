@@ -29,7 +29,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 
   var segments: [Substring] { description.split(byte: "/") }
 
-  /// The ID of the enclosing group. The root is its own parent.
+  /// The root is its own parent.
   var parent: PathID { PathID(segments: segments.dropLast()) }
 
   /// The groups that contain this ID, innermost first.

@@ -60,7 +60,6 @@ struct AppTreeDraft {
     }
   }
 
-  /// Removes an app, or a group and its contents.
   mutating func removeAppOrGroup(_ id: PathID) {
     guard tree.apps.removeValue(forKey: id) == nil else { return }
     tree.apps = tree.apps.filter { !id.contains($0.key) }
@@ -115,7 +114,6 @@ struct AppTreeDraft {
     return id
   }
 
-  /// Restores the selected apps and groups from an earlier tree.
   mutating func restore(from earlier: AppTree, where isSelected: (PathID) -> Bool)
     throws(MarathonError)
   {

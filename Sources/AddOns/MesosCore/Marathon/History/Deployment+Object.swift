@@ -33,7 +33,7 @@ extension Deployment {
 
   var status: JSONValue { ["phase": .string(phase.rawValue), "stepsDone": .integer(stepsDone)] }
 
-  /// Decodes a stored object. Throws unless it has the format that `createWrite` writes.
+  /// Throws unless the object has the format that `createWrite` writes.
   init(object: JSONValue) throws(MarathonError) {
     func require<Value>(_ value: Value?, _ path: String) throws(MarathonError) -> Value {
       guard let value else { throw .invalid(path, "is missing or invalid") }

@@ -13,7 +13,6 @@ struct Deployment: Equatable {
   var apps: [PathID: App?] = [:]
   var groups: [PathID: AppGroup?] = [:]
   var steps: [[Action]] = []
-  /// The IDs of the deployments that this deployment cancelled.
   var cancels: [String] = []
   /// The names of the pods to delete when their apps scale down.
   var kills: [String] = []

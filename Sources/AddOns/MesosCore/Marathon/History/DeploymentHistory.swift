@@ -33,7 +33,6 @@ struct DeploymentHistory {
     return AppTreeDraft(from: tree, version: max(now, earliest))
   }
 
-  /// Returns the history up to and including the deployment with this number.
   func historyUpToDeployment(_ number: Int) -> DeploymentHistory {
     DeploymentHistory(deployments.filter { $0.number <= number })
   }

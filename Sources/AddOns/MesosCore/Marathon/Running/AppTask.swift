@@ -77,12 +77,10 @@ struct AppTask {
     return Failure(time: time, message: words.joined(separator: ": "))
   }
 
-  /// The reason why the scheduler or the node agent is waiting.
   var waitingReason: String? {
     waiting.message.nonEmpty ?? status.conditions["PodScheduled"]?.message.nonEmpty
   }
 
-  /// Whether the task is in backoff between two start attempts.
   var isDelayed: Bool {
     ["CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull"].contains(waiting.reason)
   }

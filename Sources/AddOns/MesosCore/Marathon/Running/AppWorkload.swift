@@ -32,8 +32,7 @@ struct AppWorkload {
     }
   }
 
-  /// Creates the objects for an app. `defaultImage` is used to fetch artifacts, and to run an app
-  /// that specifies no image.
+  /// `defaultImage` is used to fetch artifacts, and to run an app that specifies no image.
   init(_ app: App, defaultImage: String) {
     self.app = app
     for volume in distinctVolumes {

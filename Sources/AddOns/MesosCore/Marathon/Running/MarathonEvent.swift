@@ -12,7 +12,6 @@ public struct MarathonEvent: Sendable {
     self.fields = fields
   }
 
-  /// Creates the event for a client that attached to or detached from the event stream.
   public init(reader address: String, isAttached: Bool) {
     self.init(
       isAttached ? "event_stream_attached" : "event_stream_detached",

@@ -6,7 +6,6 @@ struct OfferAllocator {
   let pool: Resources
   var candidates: [Candidate]
 
-  /// A framework that wants offers.
   struct Candidate {
     let id: String
     var allocated = Resources.zero

@@ -5,7 +5,6 @@ import KubeClientCore
 struct FrameworkManifests {
   let framework: String
   let cluster: OffersClusterSnapshot
-  /// The image for tasks that specify none.
   let defaultImage: String
 
   func recordWrite(of info: FrameworkInfo) -> APIWrite {

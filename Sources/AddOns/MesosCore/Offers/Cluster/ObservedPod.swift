@@ -37,7 +37,6 @@ struct ObservedPod {
   /// times are whole seconds, and the scheduler orders pods with the same creation time by name.
   var endOfCreationSecond: WallTime? { meta.creationTime?.adding(seconds: 1) }
 
-  /// The scheduler's message, if the pod is unschedulable.
   var unschedulableReason: String? {
     status.conditions.first { $0.reason == "Unschedulable" }?.message.nonEmpty
   }

@@ -36,7 +36,7 @@ extension Master {
     }
   }
 
-  /// Handles a closed connection. The caller must reconcile afterwards.
+  /// The caller must reconcile afterwards.
   public mutating func handleConnectionClosed(_ call: CallID, now: WallTime) {
     pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }

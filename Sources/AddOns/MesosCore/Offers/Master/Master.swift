@@ -31,8 +31,7 @@ public struct Master: Controller {
     case endStream(CallID)
   }
 
-  /// Creates a master. Each process must use a different `seed`, because object names are generated
-  /// from it.
+  /// Each process must use a different `seed`, because object names are generated from it.
   public init(defaultImage: String, seed: UInt64) {
     self.defaultImage = defaultImage
     random = PRNG(seed: seed)

@@ -84,7 +84,6 @@ extension MesosTask {
       placementDeadline: now.adding(seconds: OfferLimits.placementSeconds), launch: spec)
   }
 
-  /// Returns nil for a pod that does not belong to a task.
   init?(recovering pod: ObservedPod, now: WallTime) {
     guard let id = pod.meta.annotations[OfferNames.taskAnnotation],
       let node = pod.info.requirements.pinnedNode

@@ -6,7 +6,7 @@ struct TaskSpec {
   let resources: Resources
   let image: String?
   let alwaysPulls: Bool
-  /// The command. If it is empty, the image's entry point runs.
+  /// If the command is empty, the image's entry point runs.
   let command: [String]
   let arguments: [String]
   let environment: [(name: String, value: String)]

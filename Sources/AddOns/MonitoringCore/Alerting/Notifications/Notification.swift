@@ -10,7 +10,7 @@ struct Notification {
   /// The time in milliseconds since 1970.
   let time: Int64
 
-  /// Returns the message. Templates get their data from version 4 of Alertmanager's webhook format.
+  /// Templates get their data from version 4 of Alertmanager's webhook format.
   func body(for integration: ReceiverIntegration, externalURL: String) -> String {
     let alerts = firing.map { alertJSON($0, end: nil) } + resolved.map { alertJSON($0, end: time) }
     let alertsMax: Int? = if case .webhook(let count) = integration.format { count } else { nil }

@@ -9,8 +9,7 @@ struct Notifier: Sendable {
   private var routings: [AlertRoutingConfig] = []
   private var integrations: [ReceiverIntegration] = []
 
-  /// The resend interval. An Alertmanager treats an alert as resolved unless it is resent every few
-  /// minutes.
+  /// An Alertmanager treats an alert as resolved unless it is resent every few minutes.
   private static let alertmanagerRepeatMilliseconds: Int64 = 60_000
   /// The statuses that reject the message itself, so that a retry cannot succeed.
   private static let permanentStatuses = [400, 413, 422]
@@ -75,8 +74,7 @@ struct Notifier: Sendable {
     }
   }
 
-  /// Handles the result of a notification. Only the first of consecutive failures returns a
-  /// warning.
+  /// Only the first of consecutive failures returns a warning.
   mutating func handleDeliveryResult(
     _ integration: ReceiverIntegration, _ result: ReceiverIntegration.DeliveryResult, now: Int64
   )

@@ -79,13 +79,13 @@ public struct ReceiverIntegration: Sendable {
 
   public var followsRedirects: Bool { configuration["httpConfig"]?["followRedirects"] != false }
 
-  /// The URL of the HTTP proxy. The Prometheus Operator accepts both `proxyURL` and `proxyUrl`.
+  /// The Prometheus Operator accepts both `proxyURL` and `proxyUrl`.
   var proxyURL: String? {
     ["proxyURL", "proxyUrl"].compactMap { configuration["httpConfig"]?[$0]?.string }
       .first { !$0.isEmpty }
   }
 
-  /// Interprets an HTTP response. Slack's Web API reports errors with the status 200.
+  /// Slack's Web API reports errors with the status 200.
   public func deliveryResult(status: Int, body: JSONValue?, retryAfter: Duration? = nil)
     -> DeliveryResult
   {

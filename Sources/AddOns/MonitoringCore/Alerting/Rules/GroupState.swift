@@ -19,8 +19,7 @@ struct RuleState: Sendable {
 }
 
 extension Dictionary where Key: Comparable {
-  /// The elements sorted by key. A dictionary's own order differs between runs, and must not
-  /// influence effects.
+  /// A dictionary's own order differs between runs, and must not influence effects.
   var sortedByKey: [Element] { sorted { $0.key < $1.key } }
   var valuesByKey: [Value] { sortedByKey.map(\.value) }
 }

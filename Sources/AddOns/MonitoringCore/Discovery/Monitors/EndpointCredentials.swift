@@ -14,7 +14,6 @@ struct EndpointCredentials {
     case username, password, token, ca, certificate, key, url
   }
 
-  /// One key of a Secret or a ConfigMap.
   private struct Reference {
     let kind: String
     let namespace: String

@@ -1,7 +1,6 @@
 import JSON
 
 extension Relabeling {
-  /// Reads `relabelings` or `metricRelabelings` of a monitor's endpoint.
   static func parseList(_ name: String, in endpoint: JSONValue) throws(DiscoveryError)
     -> [Relabeling]
   {

@@ -19,7 +19,6 @@ extension String {
   /// Whether the string has only letters, digits and `_`, and does not start with a digit.
   public var isLabelName: Bool { utf8.first?.isDigit == false && utf8.allSatisfy(\.isOfLabelName) }
 
-  /// The string with `_` for each byte that is invalid in a label name.
   public var asLabelName: String {
     String(decoding: utf8.map { $0.isOfLabelName ? $0 : UInt8(ascii: "_") }, as: UTF8.self)
   }

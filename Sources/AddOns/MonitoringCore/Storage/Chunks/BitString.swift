@@ -51,7 +51,6 @@ struct ChunkBitWriter {
 struct ChunkBitReader {
   private let bytes: Bytes
   private var offset = 0
-  /// The bits that have been loaded from the bytes but not read yet.
   private var ahead = BitString()
 
   init(_ bytes: Bytes) {
@@ -92,7 +91,6 @@ struct ChunkBitReader {
 }
 
 extension UInt64 {
-  /// The number of bits that are needed to represent the value.
   var width: Int { 64 - leadingZeroBitCount }
 }
 

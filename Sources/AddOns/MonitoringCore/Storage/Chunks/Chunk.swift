@@ -46,7 +46,7 @@ struct Chunk {
     run.count += 1
   }
 
-  /// Writes the encoded chunk. Writes nothing if the chunk is empty.
+  /// Writes nothing if the chunk is empty.
   func write(to buffer: inout ByteBuffer) {
     guard count > 0 else { return }
     var body = ByteBuffer()

@@ -16,8 +16,6 @@ struct SampleValueUnit: Equatable {
     0x1p-12, 0x1p-10, 1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12,
   ]
 
-  /// Returns the largest unit that represents the value exactly, and the value as a multiple of
-  /// that unit.
   static func largestUnit(for value: Double) -> (unit: SampleValueUnit, count: Int64) {
     for code in 0..<bitPattern.code {
       let unit = SampleValueUnit(code: code)

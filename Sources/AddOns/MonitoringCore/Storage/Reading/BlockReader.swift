@@ -3,7 +3,6 @@ import Base
 /// Reads parts of blocks, and records the errors for parts that it must skip.
 struct BlockReader {
   let read: StorageSnapshot.Read
-  /// The first failure in each block, by block number.
   let failures = Guarded<[Int: StorageError]>([:])
 
   /// Returns nil if the bytes cannot be read or decoded.

@@ -30,7 +30,6 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     reader.failures.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
   }
 
-  /// Returns the contents of the active head.
   public func headContents() -> HeadContents {
     let head = heads[heads.count - 1]
     let rows = (0..<head.count).map { head[$0] }

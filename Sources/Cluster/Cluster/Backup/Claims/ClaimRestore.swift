@@ -64,8 +64,7 @@ struct ClaimRestore {
     steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
-  /// Returns the claim's volume in the archive. Released volumes are ignored, because they may have
-  /// belonged to a claim with the same name.
+  /// Released volumes are ignored, because they may have belonged to a claim with the same name.
   private func volume(of claim: ClaimName, in archive: BackupArchive) throws -> VolumeIndex.Volume {
     let all = archive.volumeIndex?.volumes ?? []
     let found = all.filter { $0.claim == "\(claim)" && !$0.isReleased }

@@ -14,7 +14,7 @@ struct RestoreNotice {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Notifies the replaced servers. Returns when to do so again, or nil if none is left.
+  /// Returns when to notify the servers again, or nil if none is left.
   func notifyReplacedServers() async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     let membership = try plan.requireMembership()
@@ -41,8 +41,7 @@ struct RestoreNotice {
     return replaced.addresses.isEmpty ? nil : .seconds(1)
   }
 
-  /// Handles a notice. Returns true if this host keeps running although it is not part of the
-  /// restored cluster.
+  /// Returns true if this host keeps running although it is not part of the restored cluster.
   func handleNotice(_ body: JSONValue, logger: Logger) async throws -> Bool {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isServer, try RestoreConflict(in: directory).replacedBy == nil,

@@ -13,7 +13,6 @@ struct RestoreTarget {
   private(set) var plan: ClusterPlan
   /// Nil for a single-host cluster.
   private(set) var hosts: RestoredHosts?
-  /// The other hosts before the restore.
   private(set) var oldHosts: [Host] = []
   private(set) var warnings: [String] = []
 

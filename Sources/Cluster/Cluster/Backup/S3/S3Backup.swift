@@ -54,7 +54,7 @@ struct S3Backup {
     return archive
   }
 
-  /// Downloads the backup. A prefix selects the newest backup below it.
+  /// A prefix selects the newest backup below it.
   func download(steps: StepPrinter) throws -> BackupSource {
     let source = location.isPrefix ? try newestBackupLocation() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"

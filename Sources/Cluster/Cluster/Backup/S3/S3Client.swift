@@ -18,11 +18,9 @@ struct S3Client {
   private let caFile: MemoryFile?
   private let hasResponded = Guarded(false)
 
-  /// An error response of the server.
   struct ErrorResponse: Error {
     let status: Int
     let document: S3XMLDocument
-    /// The bucket's region, if the response names it.
     var region: String?
     var retryAfter: Duration?
 
@@ -46,7 +44,7 @@ struct S3Client {
   private static let firstContactAttemptsMax = 5
   private static let retryPeriod = Duration.seconds(300)
   private static let backoff = Backoff(first: .milliseconds(250), longest: .seconds(8))
-  /// The request timeout, which also limits the time for sending one part.
+  /// This also limits the time for sending one part.
   private static let timeout = Duration.seconds(120)
   private static let documentBytesMax = 16 << 20
 
@@ -57,7 +55,6 @@ struct S3Client {
       trustedFile: caFile.map { $0.descriptor.procPath }, timeout: Self.timeout)
   }
 
-  /// Returns the response's header fields and body.
   @discardableResult
   func send(_ request: S3Request) throws -> (fields: HeaderFields, body: Bytes) {
     try retrying { _ in

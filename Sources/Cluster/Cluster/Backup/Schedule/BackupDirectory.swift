@@ -29,7 +29,7 @@ struct BackupDirectory {
     }
   }
 
-  /// Returns the path for a new backup. Names have a resolution of one second.
+  /// Names have a resolution of one second.
   func unusedPath(_ format: BackupSeries.Format, loop: EventLoop) async throws -> String {
     while true {
       let file = "\(path)/\(series.fileName(at: Machine.wallTime(), format))"

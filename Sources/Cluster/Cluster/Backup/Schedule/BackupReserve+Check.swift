@@ -3,7 +3,6 @@ import CommandKit
 import Linux
 
 extension BackupDiskReserve {
-  /// Throws if writing `count` bytes would leave too little space on the disk of `path`.
   static func requireFreeSpace(writing count: Int, to path: String) throws {
     let disk = try Files.fileSystemSpace(path)
     let reserve = reservedBytes(onDiskOf: disk.totalBytes)

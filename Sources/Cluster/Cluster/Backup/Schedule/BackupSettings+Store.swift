@@ -12,8 +12,8 @@ struct StoredBackupSettings {
 
   private static let key = Bytes(BackupSettings.key)
 
-  /// Reads the settings. Falls back to a serializable read if the store has no quorum, because
-  /// backups are most important in that situation.
+  /// Falls back to a serializable read if the store has no quorum, because backups are most
+  /// important in that situation.
   init(from access: StoreAccess) async throws {
     let store = HostStore(try access.client())
     let entry = try await store.closingAfter {

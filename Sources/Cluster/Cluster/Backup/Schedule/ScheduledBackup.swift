@@ -13,7 +13,6 @@ struct ScheduledBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  /// Prints the progress, if set.
   var steps: StepPrinter?
 
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }

@@ -36,8 +36,7 @@ struct StoredBackupRun {
     return response.succeeded
   }
 
-  /// Records the result. After a failure, restores the previous `VolumeBackupRun`, so that another
-  /// host retries.
+  /// After a failure, restores the previous `VolumeBackupRun`, so that another host retries.
   func recordResult(hasSucceeded: Bool) async {
     guard var ownRun else { return }
     ownRun.isFinished = true

@@ -18,11 +18,9 @@ struct AgentVolumeClient: VolumeBackupSource {
 
   private static let responseTimeout = Duration.seconds(10)
   private static let stallTimeout = Duration.seconds(120)
-  /// The timeout of a copy. It allows for the node to make its local copy, or to wait for another
-  /// host's backup.
+  /// The timeout allows for the node to make its local copy, or to wait for another host's backup.
   private static let copyTimeout = Duration.seconds(3600)
 
-  /// The part of a response that has been received.
   private final class PartialResponse {
     var events = Deque<HTTPStreamEvent>()
   }
@@ -44,7 +42,6 @@ struct AgentVolumeClient: VolumeBackupSource {
     server = HTTPClient.Server(Endpoint(host: "\(address)", port: port), named: node.meta.name)
   }
 
-  /// Throws if the node agent does not respond.
   func checkHealth() throws {
     let (response, connection) = startRequest("GET", "/healthz")
     defer { connection.cancel() }

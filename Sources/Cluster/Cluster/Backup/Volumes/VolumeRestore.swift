@@ -18,7 +18,6 @@ struct VolumeRestore {
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
   private var staging: String { directory.run + "/restored-volumes" }
 
-  /// A volume, and the node of this host that gets it.
   private typealias Placement = (volume: VolumeIndex.Volume, node: String)
 
   static let noNode = CommandError(

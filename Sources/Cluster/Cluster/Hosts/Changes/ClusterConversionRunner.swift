@@ -139,7 +139,7 @@ struct ClusterConversionRunner {
     try Files.replace(directory.clusterFile, with: plan.encoded)
   }
 
-  /// Deletes the Nodes. Their directories are kept, because they may contain released volumes.
+  /// The Nodes' directories are kept, because they may contain released volumes.
   private func deleteNodes(_ names: [String], in plan: ClusterPlan) async throws {
     let store = try store(of: plan)
     try await store.closingAfter {

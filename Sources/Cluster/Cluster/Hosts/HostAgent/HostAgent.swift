@@ -78,7 +78,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  /// Runs a job repeatedly. A persistent failure is logged once.
+  /// A persistent failure is logged once.
   private func runJobRepeatedly(_ job: Job) async {
     var failingSince: Instant?
     while true {
@@ -108,7 +108,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  /// Runs a job once. Returns the delay before the next run, or nil to wait for a trigger.
+  /// Returns the delay before the next run, or nil to wait for a trigger.
   private func runJobOnce(_ job: Job, isTriggered: Bool) async throws -> Duration? {
     switch job {
     case .storeWatch:
@@ -164,8 +164,7 @@ actor HostAgent: LoopActor {
 
   // MARK: - The store
 
-  /// Watches the cluster records. Returns when the store's members have changed, which requires a
-  /// new client.
+  /// Returns when the store's members have changed, which requires a new client.
   private func watchStore() async throws {
     let plan = try ClusterPlan.existing(in: directory)
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
@@ -321,8 +320,8 @@ actor HostAgent: LoopActor {
     return Self.pollInterval
   }
 
-  /// Stops this host if it was removed from the cluster. This is polled, because a host that was
-  /// unreachable during its removal can no longer read the store.
+  /// This is polled, because a host that was unreachable during its removal can no longer read the
+  /// store.
   private func checkRemoval() async throws -> Duration {
     let plan = try ClusterPlan.existing(in: directory)
     if try await HostRegistration(plan: plan, directory: directory, loop: loop).isRemoved() {

@@ -87,7 +87,7 @@ final class VirtualIPElector {
   /// Updates the addresses of the other control plane hosts. Any thread may call it.
   typealias PeerUpdate = @Sendable ([IPv4Address]) -> Void
 
-  /// Starts the election. Returns nil for a host that cannot hold the virtual IP.
+  /// Returns nil for a host that cannot hold the virtual IP.
   static func start(_ plan: ClusterPlan, directory: ClusterDirectory, logger: Logger) throws
     -> PeerUpdate?
   {

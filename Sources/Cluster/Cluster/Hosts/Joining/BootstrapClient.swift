@@ -157,7 +157,7 @@ struct BootstrapClient {
     return leaves.count
   }
 
-  /// Sends a `RestoreNotice`. It contains no secret, so the receiver is not verified.
+  /// The notice contains no secret, so the receiver is not verified.
   func sendRestoreNotice(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan)
     async throws
     -> JSONValue
@@ -203,7 +203,6 @@ struct BootstrapClient {
     }
   }
 
-  /// Tries each bootstrap server until one responds.
   func callAnyServer(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws
     -> JSONValue
   {

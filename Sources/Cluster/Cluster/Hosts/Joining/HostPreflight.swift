@@ -72,8 +72,7 @@ struct HostPreflight {
     return membership
   }
 
-  /// Runs the checks. `peer` is a host that is already in the cluster. `running` is the host's plan
-  /// before a change.
+  /// `peer` is a host that is already in the cluster. `running` is the host's plan before a change.
   func run(towards peer: IPv4Address?, changing running: ClusterPlan? = nil) throws {
     let membership = try plan.requireMembership()
     // The host agent of a host without a control plane serves its health on the bootstrap port.

@@ -34,7 +34,6 @@ enum SettingKey {
 }
 
 extension ClusterSettings {
-  /// Returns the settings without the files that a host with these roles does not need.
   func limited(to roles: HostRoles) -> ClusterSettings {
     excluding(SettingKey.files.filter { !roles.contains($0.value) }.map(\.key))
   }

@@ -63,7 +63,7 @@ struct HostSettingsUpdate {
       }
   }
 
-  /// Applies the settings. Returns nil if this host may not apply them yet.
+  /// Returns nil if this host may not apply the settings yet.
   private func applySettings(updating report: inout HostAgentReport) async throws -> HostAgentReport
     .State?
   {

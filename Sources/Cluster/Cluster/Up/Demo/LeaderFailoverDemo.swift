@@ -42,7 +42,6 @@ struct LeaderFailoverDemo {
     return times
   }
 
-  /// A sequence of numbered writes.
   private struct WriteSequence {
     private(set) var acknowledged = 0
     private var times: [Instant] = []

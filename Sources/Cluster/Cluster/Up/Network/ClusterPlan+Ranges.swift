@@ -9,7 +9,6 @@ extension ClusterPlan {
     Self.dualStackRanges(nodeSettings.clusterRange, network.ipv6?.clusterRange)
   }
 
-  /// The ranges from which the API allocates cluster IPs.
   var serviceRanges: [IPRange] {
     Self.dualStackRanges(
       NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)

@@ -5,7 +5,6 @@ import NodeNetwork
 import NodeNetworkCore
 
 extension ClusterPlan {
-  /// Throws if the overlay or a BGP peer does not fit the cluster's IP families.
   func checkRoutingFamilies() throws(InvalidFlagError) {
     try ProxyFlags.validateIPFamilies(
       network.overlay, network.bgp, families: network.ipv6 == nil ? [.v4] : [.v4, .v6])

@@ -89,7 +89,6 @@ struct NetworkPlanner {
       advice: "run modprobe ip_vs, or use 'keelson up --proxy-mode nftables'")
   }
 
-  /// Returns the reason why the cluster network cannot be created, or nil if it can.
   private func unavailabilityReason(of plan: inout ClusterPlan) throws -> String? {
     guard Machine.userID == 0 else { return "requires root" }
     guard plan.nodeSettings.runtime == .containers else { return "requires --runtime containers" }

@@ -16,7 +16,6 @@ struct PodNetworkCheck {
   /// fail because of other hosts.
   var includesOtherHosts = false
 
-  /// A connection that must succeed.
   private struct Probe {
     /// Completes the sentence "a test pod cannot ...".
     let action: String

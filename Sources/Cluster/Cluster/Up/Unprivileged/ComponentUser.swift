@@ -12,7 +12,6 @@ enum ComponentUser: String, CaseIterable {
 
   /// The group of all components. It can list `pki`, and read the certificates.
   static let commonGroup: UInt32 = 60_900
-  /// The group that can read the key of service account tokens.
   static let tokenGroup: UInt32 = 60_901
 
   var id: UInt32 { 60_910 + UInt32(Self.allCases.prefix { $0 != self }.count) }

@@ -12,7 +12,6 @@ final class StatusSocketServer {
   private let loop: EventLoop
   private let logger: Logger
   private var listeners: [TCPListener] = []
-  /// The start time of each running child.
   private var children: [Int32: Instant] = [:]
 
   private static let childrenMax = 8

@@ -2,7 +2,6 @@ public import Base
 
 /// The host list of a restored cluster, in which one host runs the only store member.
 public struct RestoredHosts: Hashable, Sendable {
-  /// The host that runs the restore.
   public let localHost: Host
   /// The host history, including the hosts that the restore removes.
   public private(set) var history: HostHistory

@@ -32,7 +32,6 @@ public struct S3XMLDocument: Sendable {
     return found
   }
 
-  /// The text of the first element with this name.
   public subscript(name: String) -> String? { elements(name).first?.text }
 
   /// The contents with character references resolved. An invalid reference stays as it is.
@@ -59,7 +58,6 @@ public struct S3XMLDocument: Sendable {
     return entities[reference] ?? number.flatMap { Unicode.Scalar($0) }
   }
 
-  /// Returns the body of a CompleteMultipartUpload request for the parts' entity tags.
   public static func completeUploadBody(ofParts tags: [String]) -> Bytes {
     let parts = tags.enumerated().map { index, tag in
       let escaped = tag.replacing(bytes: "&", with: "&amp;").replacing(bytes: "<", with: "&lt;")

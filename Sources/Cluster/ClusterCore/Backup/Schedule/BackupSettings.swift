@@ -15,13 +15,11 @@ public struct BackupSettings: Hashable, Sendable {
   public var minuteOfDay: Int?
   /// The time between rehearsals on each host. Zero turns them off.
   public var rehearsalInterval = Duration.seconds(7 * 86_400)
-  /// Whether hosts delete expired objects in S3.
   public var prunesS3 = true
   /// Nil for `backups` in the cluster directory.
   public var directory: String?
   public var includesVolumes = false
   public var passphrase: Bytes?
-  /// The location to which each backup is also uploaded.
   public var s3: S3Destination?
   /// Whether `directory` and `s3` are ignored. This is set after a restore, because the original
   /// cluster may still be using them.
@@ -35,7 +33,6 @@ public struct BackupSettings: Hashable, Sendable {
   public static let intervals = Duration.seconds(60)...Duration.seconds(366 * 86_400)
   public static let retentions = 1...10_000
 
-  /// A prefix in a bucket, and the way to access it.
   public struct S3Destination: Hashable, Sendable {
     public var location: S3Location
     public var access: S3Access

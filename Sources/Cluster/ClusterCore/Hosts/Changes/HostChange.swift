@@ -26,7 +26,6 @@ public enum HostChange {
     /// The addresses of the host's interfaces. The first is the most likely new address.
     public var addresses: [IPv4Address]
     public var reserved = ReservedAddresses()
-    /// The roles for which the host has keys or data.
     public var rolesWithFiles: HostRoles = []
     public var addOns: [String] = []
     /// False for a store host whose member has yet to be added again.

@@ -3,7 +3,6 @@ public struct FleetHostReport: Hashable, JSONRecord {
   public var host: Host
   /// The cluster ID, which is the same on all hosts of a cluster.
   public var cluster: String
-  /// The processes that are not running.
   public var stopped: [String] = []
   /// The processes that would use a different program or different flags if they restarted now.
   public var outdated: [String] = []

@@ -15,7 +15,6 @@ public struct FleetInventory: Sendable {
 
   public struct HostEntry: Sendable {
     public let host: Host
-    /// The SSH destination.
     public let destination: String
 
     public init(host: Host, destination: String) {
@@ -23,7 +22,7 @@ public struct FleetInventory: Sendable {
     }
   }
 
-  /// The SSH settings. Nil values come from the user's SSH configuration.
+  /// Nil values come from the user's SSH configuration.
   public struct SSHSettings: Sendable {
     public var user: String?
     public var port: UInt16?

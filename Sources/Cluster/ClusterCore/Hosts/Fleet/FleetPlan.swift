@@ -2,12 +2,11 @@ import Base
 
 /// Compares a host's desired and observed state, and decides which changes it needs.
 public struct FleetPlan: Sendable {
-  /// The observed state of one host. Files are represented by their digests.
+  /// Files are represented by their digests.
   public struct HostState: Hashable, Sendable {
     public var program: String?
     /// The digests of the inventory's files that exist on the host.
     public var files: [String: String] = [:]
-    /// Whether the cluster directory contains a cluster.
     public var hasCluster = false
     /// Nil if the host is not in a multi-host cluster, or if its binary cannot report its state.
     public var report: FleetHostReport?
@@ -17,7 +16,6 @@ public struct FleetPlan: Sendable {
     public init() {}
   }
 
-  /// The state of the systemd unit.
   public struct SystemdUnitState: Hashable, Sendable {
     /// The digest of the unit file that `keelson fleet` has installed.
     let unit: String?

@@ -20,7 +20,6 @@ public struct AppliedSettings: Hashable, JSONRecord {
 
   public init() {}
 
-  /// Returns the steps that bring a host with the values `local` to `desired`.
   public func steps(to desired: ClusterSettings, local: [String: String]) -> [Step] {
     let changes = desired.differences(with: local, inherited: inherited).changes
     var done = AppliedSettings()

@@ -16,7 +16,7 @@ public struct ClusterSettings: Hashable, JSONRecord {
 
   public init() {}
 
-  /// Sets a key. `local` is its current value on the host that runs the command.
+  /// `local` is the key's current value on the host that runs the command.
   public mutating func set(_ key: String, to value: String, local: String?) {
     if originals[key] == nil { originals[key] = local ?? "" }
     values[key] = value

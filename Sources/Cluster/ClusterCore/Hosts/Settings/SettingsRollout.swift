@@ -34,7 +34,6 @@ public struct SettingsRollout: Hashable, Sendable {
     }
   }
 
-  /// The host whose failure has stopped the update.
   public var failedHost: Host? {
     hosts.hosts.first { if case .failed = state(of: $0) { true } else { false } }
   }

@@ -52,7 +52,6 @@ struct ChangesToUndo {
 
   func includesChange(_ entry: Entry) -> Bool { entries[entry.position] != nil }
 
-  /// Whether this undo, or an earlier run of the same command, made a change.
   func isMadeByThisUndo(_ entry: Entry) -> Bool {
     reader.undoTag(of: entry)?.command == tag.command
   }

@@ -14,7 +14,7 @@ struct PlannedWrite {
   let target: JSONObject?
   var managedFields: JSONValue?
 
-  /// The sort key. Dependencies precede workloads, and webhooks follow the workloads they need.
+  /// Dependencies precede workloads, and webhooks follow the workloads they need.
   var order: (Int, Bytes) {
     let first: [Kind] = [
       .customResourceDefinition, .namespace, .priorityClass, .storageClass, .runtimeClass,

@@ -7,7 +7,6 @@ public struct AdmissionExpression: Sendable {
   /// The indexes in `spec.variables` of the policy variables that the expression reads.
   let variables: [Int]
 
-  /// The reason why an expression cannot be used.
   public enum CompileError: Error, Equatable, Sendable {
     /// The compiler's error message, with the source line and a position marker.
     case compilationFailed(String)

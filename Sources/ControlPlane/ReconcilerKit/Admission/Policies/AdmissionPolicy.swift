@@ -30,7 +30,6 @@ public struct AdmissionPolicy: Sendable {
 
   public init(_ json: JSONObject) { self.init(json, object: .dyn, params: .dyn) }
 
-  /// Compiles the expressions for objects and params of these types.
   init(_ json: JSONObject, object: CELType, params: CELType) {
     // A MutatingAdmissionPolicy has the same fields, plus `mutations` and `reinvocationPolicy`.
     let spec = AdmissionregistrationV1.ValidatingAdmissionPolicySpec(value: json["spec"])

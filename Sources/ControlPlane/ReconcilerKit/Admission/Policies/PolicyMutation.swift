@@ -17,7 +17,7 @@ public struct PolicyMutation: Sendable {
       text, scope, resultTypes: isJSONPatch ? [.list(type), .list(.dyn), .dyn] : [type, .dyn])
   }
 
-  /// Returns the mutated object. `inputs` must have been built from `object`.
+  /// `inputs` must have been built from `object`.
   public func apply(
     to object: JSONObject, of kind: Kind, _ inputs: ExpressionInputs, in policy: AdmissionPolicy
   )

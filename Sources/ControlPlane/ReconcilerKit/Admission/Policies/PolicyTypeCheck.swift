@@ -58,8 +58,7 @@ public enum PolicyTypeCheck {
     kind.custom?.version.expressionType ?? celType(of: Schema.kubernetes.type(of: kind))
   }
 
-  /// Converts a schema to a CEL type. Where a type is nested within itself, the nested occurrence
-  /// is `dyn`.
+  /// Where a type is nested within itself, the nested occurrence is `dyn`.
   private static func celType(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
     guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
     var fields: [String: CEL.CELType] = [:]

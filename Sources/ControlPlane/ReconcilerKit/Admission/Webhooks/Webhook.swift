@@ -31,7 +31,7 @@ public struct Webhook: Sendable {
       json.stringArray("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
   }
 
-  /// Builds the webhook call for a request. `round` is 1 for a reinvocation, otherwise 0.
+  /// `round` is 1 for a reinvocation, otherwise 0.
   public func makeCall(about versioned: VersionedRequest, round: Int = 0) -> WebhookCall {
     var request = versioned.attributes
     request["object"] = .some(versioned.request.object.map(JSONValue.object) ?? .null)

@@ -5,7 +5,6 @@ public import JSON
 public struct SchedulerConfiguration: Sendable {
   /// The profiles by `spec.schedulerName`.
   private(set) var profiles: [String: SchedulerProfile]
-  /// The fields of the file that have no effect in Keelson.
   public private(set) var ignoredFields: [String] = []
 
   /// Makes the choice among equal nodes depend only on `seed` and the pod's name.
@@ -34,7 +33,7 @@ public struct SchedulerConfiguration: Sendable {
     ]
   }
 
-  /// Parses a configuration file. Throws for any unsupported setting that would affect placement.
+  /// Throws for any unsupported setting that would affect placement.
   public init(_ json: JSONValue) throws(JSONFieldError) {
     let file = JSONField(json)
     _ = try file["kind"].readChoice(of: ["KubeSchedulerConfiguration"])

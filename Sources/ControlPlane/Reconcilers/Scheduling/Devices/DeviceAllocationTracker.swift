@@ -19,7 +19,6 @@ struct DeviceAllocationTracker {
     (self.view, inventory) = (view, DeviceInventory(view))
   }
 
-  /// Returns nil for a pod without ResourceClaims.
   func makeDeviceFilter(for pod: StoredObject, budget: DeviceSearchBudget = DeviceSearchBudget())
     throws(UnschedulableError) -> DeviceFilter?
   {

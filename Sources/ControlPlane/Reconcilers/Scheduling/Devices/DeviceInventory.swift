@@ -14,7 +14,6 @@ struct OfferedDevice {
   let consumption: [ID: Int128]
   var isAllocated = false
 
-  /// The name of a device or a counter.
   struct ID: Hashable {
     let driver: String
     let pool: String

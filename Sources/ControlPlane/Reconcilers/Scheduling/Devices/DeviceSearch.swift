@@ -23,7 +23,6 @@ struct DeviceSearch {
   private var stepsLeft = 100_000
   private let budget: DeviceSearchBudget
 
-  /// A request of the claim with the index `claim`.
   struct ClaimRequest {
     let claim: Int
     let options: [DeviceRequestOption]

@@ -26,7 +26,6 @@ final class DeviceSearchBudget {
     allowance += Self.allowancePerNode + deviceCount * Self.allowancePerDevice
   }
 
-  /// Returns false if the cost exceeds the remaining budget.
   func trySpend(_ cost: Int) -> Bool {
     let (isAffordable, excess) = (cost <= remaining, max(0, cost - allowance))
     allowance -= cost - excess

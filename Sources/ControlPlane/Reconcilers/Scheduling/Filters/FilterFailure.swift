@@ -19,7 +19,6 @@ enum FilterFailure: Hashable, Error {
   case volumeLimit
   case noDevices
   case claimElsewhere
-  /// The device search failed for the given reason.
   case deviceSearch(String)
   case spreadLabel
   case spread

@@ -7,8 +7,7 @@ struct NodeFilters {
   var devices: DeviceFilter?
   var topology: TopologyCounts
 
-  /// Whether the node passes all filters. A faster equivalent of `firstFilterFailures`, without the
-  /// reasons.
+  /// A faster equivalent of `firstFilterFailures`, without the reasons.
   func isFeasible(_ node: NodeState) -> Bool {
     InterPodFilters.firstFailure(in: topology, by: node) == nil
       && ResourceFilters.fits(requirements, on: node)

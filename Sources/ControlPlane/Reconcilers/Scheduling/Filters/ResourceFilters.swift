@@ -3,7 +3,7 @@ import Objects
 /// The filters for a node's free resources and host ports, whose results change with each
 /// placement.
 enum ResourceFilters {
-  /// Whether the pod fits. A faster equivalent of `failures`, without the reasons.
+  /// A faster equivalent of `failures`, without the reasons.
   static func fits(_ pod: PodRequirements, on node: NodeState) -> Bool {
     guard node.podCount < node.info.podsMax, !hasPortConflict(pod, node) else { return false }
     let (requested, used, allocatable) = (pod.requests, node.requested, node.info.allocatable)
@@ -60,7 +60,7 @@ enum ResourceFilters {
     return failures
   }
 
-  /// Whether the requested amount is available. A request of 0 always fits.
+  /// A request of 0 always fits.
   private static func fitsAmount(_ requested: Int64, _ used: Int64, of allocatable: Int64) -> Bool {
     requested == 0 || saturatingSum(used, requested) <= allocatable
   }

@@ -106,7 +106,6 @@ struct Preemption {
         isForced: mayViolateBudgets))
   }
 
-  /// Orders by higher priority, then by earlier creation.
   private static func isMoreImportant(_ left: AssignedPod, _ right: AssignedPod) -> Bool {
     guard left.priority == right.priority else { return left.priority > right.priority }
     return left.pod.createRevision < right.pod.createRevision

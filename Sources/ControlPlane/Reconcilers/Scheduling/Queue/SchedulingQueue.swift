@@ -28,7 +28,6 @@ struct SchedulingQueue {
     let name: Name
     /// Sorted by `CreationOrder`.
     fileprivate(set) var pods: [StoredObject] = []
-    /// The reason why the bucket was last found unschedulable.
     fileprivate var verdict: UnschedulableVerdict?
     fileprivate var unreportedPods: Set<StoreKey> = []
     /// No pod's status may be updated before this time.

@@ -89,7 +89,7 @@ struct ResourceScores: Equatable {
 }
 
 extension ResourceAmounts {
-  /// Returns the amount of any resource by name. `cpu` is in millicores.
+  /// `cpu` is in millicores.
   func amount(ofAny name: String) -> Int64 {
     switch name {
     case "cpu": cpuMilli

@@ -33,7 +33,6 @@ struct AssignedPod {
   /// The node's name, or empty while the pod is only assumed.
   var node: String { pod.indexFields.node }
 
-  /// Returns whether both pods have the same effect on the scheduling of other pods.
   func isEquivalent(_ other: AssignedPod) -> Bool {
     node == other.node && requirements == other.requirements && priority == other.priority
       && podClass == other.podClass && siblings == other.siblings && group == other.group

@@ -53,7 +53,7 @@ struct NodeState {
   /// The sizes of its images in bytes, under each of their names.
   var images: [String: Int64] { fixed.images }
 
-  /// Returns the value of a topology label. The two most common labels are cached.
+  /// The two most common labels are cached.
   func topologyDomain(_ key: String) -> String? {
     if key.hasSameBytes(of: Self.zoneLabel) { return fixed.zone }
     return key.hasSameBytes(of: Self.hostLabel) ? fixed.host : fixed.meta.labels[key]

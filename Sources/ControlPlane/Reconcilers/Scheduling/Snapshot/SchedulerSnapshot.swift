@@ -16,7 +16,6 @@ struct SchedulerSnapshot {
   private(set) var priorities: [Int64: Int64] = [:]
   /// The number of bound, non-terminating pods in each pod group.
   private(set) var groups: [PodGroup.Name: Int64] = [:]
-  /// The number of nodes that have each image.
   private(set) var imageNodeCounts: [String: Int64] = [:]
   private(set) var namespaceLabels: [String: [String: String]] = [:]
   /// The last readable state of the pods whose keys are unreadable. They keep running.
@@ -26,7 +25,6 @@ struct SchedulerSnapshot {
   /// corresponds to `version`.
   private var journal: [Int] = []
 
-  /// The number of sibling pods per node and per zone.
   struct SiblingCounts: Equatable {
     var byNode: [Int: Int64] = [:]
     var byZone: [String: Int64] = [:]

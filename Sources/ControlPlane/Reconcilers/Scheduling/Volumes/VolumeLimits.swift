@@ -8,7 +8,6 @@ struct VolumeLimits {
   private let view: ClusterView
   private let claims: [String: [ObjectKey]]
 
-  /// Returns nil if no limit can apply to the pod.
   init?(for pod: StoredObject, in view: ClusterView) {
     guard view.count(of: .csiNode) > 0 else { return nil }
     self.view = view

@@ -22,7 +22,6 @@ public struct LocalProvisioner: Reconciler {
 
   /// The provisioner name in StorageClasses.
   public static let identity = DefaultStorageClass.builtInProvisioner
-  /// The annotation with the node that has a volume's data.
   static let nodeAnnotation = "keelson.dev/node"
   /// Retains a PersistentVolume until its reclaim policy has been applied.
   static let finalizer = "keelson.dev/local-volume"

@@ -18,7 +18,6 @@ protocol ContainerDriver: AnyObject {
   func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs an additional command in the container, in its own session.
   func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)
-  /// Whether the OOM killer has killed one of the container's processes.
   var wasOutOfMemory: Bool { get }
   /// The resource usage of the container's processes, or nil if they have no cgroup.
   var resourceUsage: AttemptUsage? { get }

@@ -11,7 +11,7 @@ struct ContainerProcessKiller {
   /// `cgroup.procs` files of the container.
   let groupFiles: [String]
 
-  /// Kills the processes and waits for them to exit. Returns false if some remain after `timeout`.
+  /// Returns false if some processes remain after `timeout`.
   func killAndWait(timeout: Duration) throws(Errno) -> Bool {
     let deadline = Machine.now() + timeout
     while true {

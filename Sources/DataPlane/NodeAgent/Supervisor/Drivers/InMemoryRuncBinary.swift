@@ -40,7 +40,7 @@ public final class InMemoryRuncBinary {
     return "/proc/\(Machine.processID)/fd/\(current.copy.file.rawValue)"
   }
 
-  /// Releases the copy. Its memory is freed when no process holds it.
+  /// The copy's memory is freed when no process holds it.
   func release() {
     current = nil
   }

@@ -45,7 +45,6 @@ final class RuncInvocation {
     }
   }
 
-  /// Writes the process description for `runc exec`, and returns its path.
   func writeProcessFile(of process: JSONValue) throws(Errno) -> String {
     try Files.open(path + "/process.json", [.write, .create]).write(Bytes(process.text()))
     return path + "/process.json"

@@ -38,7 +38,6 @@ final class ContainerInput: EventSource {
     try Pseudoterminal.resize(writer.file, columns: columns, rows: rows)
   }
 
-  /// Discards the buffered input and closes the stream.
   func close() {
     pending = Bytes()
     isEnding = true

@@ -36,7 +36,6 @@ final class ContainerStreams: StreamTarget {
 
   // MARK: - The container's side
 
-  /// Creates the standard streams for a new process.
   func makeStandardIO() throws(Errno) -> StandardIO {
     if console.isTerminal { return .terminal(columns: 0, rows: 0) }
     var ends: [SharedDescriptor?] = [nil]

@@ -14,8 +14,7 @@ final class SupervisorStreamListener: EventSource {
   private let onNotify: () -> Void
   private let attempt: (String) -> ContainerAttempt?
 
-  /// The maximum number of sessions. Each uses up to five descriptors, and the usual limit for a
-  /// process is 1024.
+  /// Each session uses up to five descriptors, and the usual limit for a process is 1024.
   private static let sessionsMax = 128
   /// How long to stop accepting after running out of descriptors or memory.
   private static let acceptBackoff = Duration.milliseconds(100)

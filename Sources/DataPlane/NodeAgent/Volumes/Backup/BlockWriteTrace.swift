@@ -43,7 +43,7 @@ final class BlockWriteTrace: Sendable {
     var sectors: UInt64
   }
 
-  /// Starts to record. `device` is a name such as `loop0`.
+  /// `device` is a name such as `loop0`.
   init(device: String, sizeBytes: UInt64, in directory: TracefsDirectory) throws(Errno) {
     let block = "/sys/block/" + device
     let numbers = Files.readKernelFile(block + "/dev").split { !$0.isNumber }.compactMap {

@@ -17,7 +17,7 @@ struct DirectoryCopy: VolumeCopy {
   }
 
   private static let timeout = Duration.seconds(3600)
-  /// The flags for cp. With `--archive` alone, cp ignores extended attributes that it cannot copy.
+  /// With `--archive` alone, cp ignores extended attributes that it cannot copy.
   private static let flags = ["--archive", "--preserve=xattr", "--reflink=auto"]
 
   init(of source: String, to target: String, work: String) {

@@ -20,7 +20,7 @@ final class VolumeImageCopy: VolumeCopy {
   private static let stepBytes: UInt64 = 16 << 20
   /// The size below which a copy pass is short enough to run while the pods are frozen.
   private static let smallPassBytes: UInt64 = 4 << 20
-  /// The maximum length of a path. tar can archive longer paths, but not extract them.
+  /// tar can archive longer paths, but not extract them.
   private static let pathBytesMax = 4000
   private static let zeros = Bytes([UInt8](repeating: 0, count: Int(BlockSet.blockBytes) * 64))
 

@@ -19,7 +19,6 @@ struct VolumeSnapshot: Sendable {
 
   var exists: Bool { Files.exists(path) }
 
-  /// A running tar process that writes the copies to a pipe.
   final class ArchiveStream: Sendable {
     let volumes: [String]
     fileprivate let process: Process

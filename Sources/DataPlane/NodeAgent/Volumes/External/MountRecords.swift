@@ -6,7 +6,6 @@ import NodeAgentCore
 struct MountRecords: Sendable {
   private let directory: String
 
-  /// Refers to the mount records of a pod, which are named after its volumes.
   init(of pod: PodDirectory) { directory = pod.path + "/mounts" }
 
   /// The staged CSI volumes of a node, by attachment name.

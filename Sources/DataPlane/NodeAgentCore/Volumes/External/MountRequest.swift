@@ -13,7 +13,6 @@ public struct MountRequest: Hashable, Sendable {
   public internal(set) var source: Source
   public internal(set) var options: [String] = []
   public internal(set) var isReadOnly = false
-  /// Whether the volume is a block device instead of a file system.
   public internal(set) var isBlock = false
   /// The pod's `fsGroup`.
   public let group: UInt32?

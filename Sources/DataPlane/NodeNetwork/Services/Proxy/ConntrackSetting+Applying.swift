@@ -4,7 +4,7 @@ import Linux
 import NodeNetworkCore
 
 extension ConntrackSetting {
-  /// Writes the settings to the kernel. Services work without them, so failures are only logged.
+  /// Services work without these settings, so failures are only logged.
   static func applyAll(logger: Logger) {
     for setting in defaultSettings(processorCount: Machine.processorCount) {
       do throws(Errno) {

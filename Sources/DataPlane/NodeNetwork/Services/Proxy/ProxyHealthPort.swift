@@ -15,7 +15,7 @@ public final class ProxyHealthPort {
   private var port: PlainHTTPServer?
   private var retry: LoopTimer?
 
-  /// Listens on `address`. Services work without this port, so a failure is logged and retried.
+  /// Services work without this port, so a failure is logged and retried.
   public init(on address: SocketAddress, for proxy: ProxyProcess, loop: EventLoop, logger: Logger) {
     (self.address, self.proxy, self.loop, self.logger) = (address, proxy, loop, logger)
     listen(isFirstAttempt: true)

@@ -20,7 +20,6 @@ public final class ProxyKernelWriter {
   private let wireGuard: WireGuardSocket?
   private var mayHaveStaleRules = true
 
-  /// The routes and the backend of one IP family.
   private struct IPFamilyState {
     let network: NodeNetworkSettings
     var family: IPFamily { network.family }

@@ -28,7 +28,6 @@ public final class ProxyProcess {
   private var addresses: HostAddressMonitor?
   private var onStopped: (() -> Void)?
   private var hasTunedConntrack = false
-  /// When the kernel last accepted the rules.
   private(set) var lastWriteTime = WallTime(milliseconds: 0)
 
   /// Creates a proxy that starts working when the loop runs.
@@ -91,7 +90,6 @@ public final class ProxyProcess {
 
   public var mode: ProxyMode { kernel.mode }
 
-  /// The reasons for which the proxy is not ready.
   public var notReadyReasons: [String] {
     if let reason = host.core.notReadyReason { return [reason] }
     return host.core.usesCache ? ["the store has not responded yet; using cached Services"] : []

@@ -6,14 +6,13 @@ public struct ProxySettings: Sendable {
   public var node: String
   /// One network for each enabled IP family, IPv4 first.
   public var networks: [NodeNetworkSettings]
-  /// The proxy mode. Nil selects IPVS if the kernel supports it, and nftables otherwise.
+  /// Nil selects IPVS if the kernel supports it, and nftables otherwise.
   public var mode: ProxyMode?
   public var scheduler = IPVSScheduler.wrr
   public var overlay = OverlayMode.hostRoutes
   public var bgp = BGPSettings()
   /// Whether the proxy routes to the pods of other nodes. False if a CNI plugin does so.
   public var routesPods = true
-  /// The time between two checks for drift.
   public var syncPeriod = Duration.seconds(10)
   /// The directory of the disk cache. Nil disables the cache.
   public var dataDirectory: String?

@@ -123,8 +123,7 @@ public struct ClusterZone: Sendable {
     }
   }
 
-  /// The maximum number of targets for which additional records are added. Resolving each target
-  /// scans all endpoints.
+  /// The limit is needed because resolving each target scans all endpoints.
   private static let resolvedTargetsMax = 32
 
   private func addresses(ofTargets records: [RecordData]) -> [ResourceRecord] {

@@ -16,7 +16,6 @@ public struct IPVSPlan: Sendable {
   private var broadcasts: Set<IPAddress> = []
   /// The deadline for deleting each draining endpoint.
   private var drains: [IPVSService.Key: [IPEndpoint: Instant]] = [:]
-  /// The time at which `finishDrains` must be called.
   public private(set) var nextDue: Instant?
 
   public typealias Destinations = [IPVSService.Key: [IPVSDestination]]
@@ -25,7 +24,7 @@ public struct IPVSPlan: Sendable {
   /// restart.
   private static let ownerFlag = IPVSService.Flags.spare
   private static let drainTimeMax = Duration.seconds(15 * 60)
-  /// The polling interval for draining endpoints. The kernel does not report closed connections.
+  /// The kernel does not report closed connections, so draining endpoints are polled.
   private static let drainCheckInterval = Duration.seconds(1)
 
   public init(_ network: NodeNetworkSettings, scheduler: IPVSScheduler) {
@@ -33,7 +32,6 @@ public struct IPVSPlan: Sendable {
     serviceRange = network.serviceRange
   }
 
-  /// Plans the removal of the services that a proxy created.
   public static func removalCommands(from services: [IPVSService]) -> [IPVSCommand] {
     services.filter { $0.flags.contains(ownerFlag) }.map { .deleteService($0.key) }
   }

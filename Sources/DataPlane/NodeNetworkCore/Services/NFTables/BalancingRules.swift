@@ -14,7 +14,6 @@ enum BalancingRules {
   // With a capacity, the kernel allocates a set's hash table once: 10 MiB for these two. Growing
   // them incrementally would make a full load three times as expensive.
 
-  /// The frontends that have endpoints.
   static let served = NFTSet("services", key: FrontendKey.current, capacity: 190_000)
   static let endpoints = NFTSet(
     "endpoints", key: FrontendKey.current + [.randomNumber(below: 1)],

@@ -14,7 +14,6 @@ public struct NFTablesPlan: Sendable {
   private var timeouts = ValueCounts<UInt32>()
   private var sourceRanges = ValueCounts<[IPRange]>()
 
-  /// Counts how many rows have each value.
   private struct ValueCounts<Value: Hashable & Sendable> {
     private var rows: [Value: Int] = [:]
 
@@ -26,7 +25,6 @@ public struct NFTablesPlan: Sendable {
     }
   }
 
-  /// Creates the plan for an empty table.
   public init(_ network: NodeNetworkSettings, mode: ProxyMode) {
     self.network = network
     self.mode = mode

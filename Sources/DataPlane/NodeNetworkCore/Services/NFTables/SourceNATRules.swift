@@ -14,8 +14,8 @@ enum SourceNATRules {
   private static let hairpinPairs = NFTSet(
     "hairpin", key: [.sourceAddress, .destinationAddress], capacity: 65536, isDynamic: true)
 
-  /// The priority of the source NAT chain. It is below the usual 100, because the first chain that
-  /// translates the source takes precedence.
+  /// It is below the usual 100, because the first chain that translates the source takes
+  /// precedence.
   static let priority: Int32 = 90
 
   static func layout(_ network: NodeNetworkSettings) -> NFTLayout {

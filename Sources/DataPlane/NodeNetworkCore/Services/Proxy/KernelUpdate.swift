@@ -9,7 +9,6 @@ public struct KernelUpdate: Sendable {
   /// The flows to delete after the rules are written. If they were deleted earlier, an old rule
   /// could recreate them.
   public let staleFlows: StaleFlows?
-  /// The WireGuard public keys of `nodes`.
   public var wireGuardKeys: [String: WireGuardKey] = [:]
   /// The node's networks. Set only in an update with the complete table.
   public var networks: [NodeNetworkSettings] = []
@@ -27,10 +26,8 @@ public struct KernelUpdate: Sendable {
 
 /// The result of a `KernelUpdate` that succeeded.
 public struct KernelUpdateResult: Hashable, Sendable {
-  /// The number of differences found in the kernel's state.
   public var differences = 0
   public var problems: [String] = []
-  /// The time at which the backend must next check a draining endpoint.
   public var drainDue: Instant?
 
   public init() {}

@@ -47,7 +47,6 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
     self.key = key
   }
 
-  /// Whether the last call was rejected or got no response.
   public var isFailing: Bool { failures > 0 }
 
   /// The time at which a call is due even if the report does not change.

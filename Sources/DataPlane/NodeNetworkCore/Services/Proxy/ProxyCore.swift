@@ -99,7 +99,6 @@ public struct ProxyCore: Core, Sendable {
 
   public var frontendCount: Int { table.rows.count }
 
-  /// The reason that the kernel is not in sync with the table, or nil if it is.
   public var notReadyReason: String? {
     switch kernel {
     case .unlisted: "Services have not been loaded yet"

@@ -9,13 +9,11 @@ public enum OverlayMode: String, CaseIterable, Sendable {
   /// Encrypted and authenticated UDP.
   case wireguard
 
-  /// The UDP port of VXLAN. It is the Linux default, which firewalls that were set up for k3s or
-  /// flannel accept.
+  /// The Linux default, which firewalls that were set up for k3s or flannel accept.
   public static let vxlanPort: UInt16 = 8472
   /// The VNI, which distinguishes the cluster's tunnel from others on the same port.
   public static let vxlanIdentifier: UInt32 = 107
-  /// The UDP port of WireGuard. The usual port, 51820, is left to a VPN that the host may already
-  /// run.
+  /// The usual port, 51820, is left to a VPN that the host may already run.
   public static let wireGuardPort: UInt16 = 51871
 
   public var deviceName: String? {
@@ -27,7 +25,6 @@ public enum OverlayMode: String, CaseIterable, Sendable {
     }
   }
 
-  /// The UDP ports on which a node receives encapsulated packets.
   public var udpPorts: [UInt16] {
     switch self {
     case .hostRoutes, .ipip: []

@@ -19,7 +19,6 @@ public struct RoutePlan: Sendable {
   public private(set) var additions: [EntryAddition] = []
   /// One message for each node that gets no route.
   public private(set) var problems: [String] = []
-  /// The nodes that get a route.
   public private(set) var peers: [PeerNode] = []
   private let network: NodeNetworkSettings
   private let host: HostState

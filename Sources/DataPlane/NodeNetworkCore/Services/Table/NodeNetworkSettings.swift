@@ -3,12 +3,9 @@ public import Base
 /// A node's address and the cluster's CIDRs for one IP family. Only `addedRanges` changes while a
 /// proxy runs.
 public struct NodeNetworkSettings: Equatable, Sendable {
-  /// The address at which other nodes reach this one.
   public var nodeAddress: IPAddress
-  /// The CIDR of the pods of all nodes.
   public var clusterRange: IPRange
   public var serviceRange: IPRange
-  /// The ranges of additional ServiceCIDRs.
   public private(set) var addedRanges: [IPRange] = []
 
   public init(nodeAddress: IPAddress, clusterRange: IPRange, serviceRange: IPRange) {

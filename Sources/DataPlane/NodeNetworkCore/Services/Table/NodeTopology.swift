@@ -30,13 +30,11 @@ struct NodeTopology {
     return colocatedNodes.remove(name) != nil
   }
 
-  /// Sets the additional service ranges, and returns whether those of this family have changed.
   mutating func update(serviceRanges: [IPRange]) -> Bool {
     let next = network.addingServiceRanges(serviceRanges)
     return exchange(&network, with: next) != next
   }
 
-  /// Sets the host's addresses, and returns whether those of this family have changed.
   mutating func update(hostAddresses all: Set<IPAddress>) -> Bool {
     let addresses = all.filter { $0.family == network.family }.sorted()
     return exchange(&hostAddresses, with: addresses) != addresses
@@ -46,8 +44,7 @@ struct NodeTopology {
   /// Services share the capacity of the kernel's sets.
   static let frontendsMax = 50_000
   static let backendsMax = 250_000
-  /// The maximum number of source ranges. Each is an nftables set, and the kernel creates sets in
-  /// quadratic time.
+  /// Each source range is an nftables set, and the kernel creates sets in quadratic time.
   static let sourceRangesMax = 5_000
 
   /// Returns a Service's claims on this node. Rows beyond the limits are omitted, and `isTruncated`

@@ -180,7 +180,6 @@ struct StructuralSchemaValidator {
 }
 
 extension FieldErrorCollector {
-  /// Reports an error if the schema's type is missing or is not the expected one.
   mutating func requireType(_ expected: String, of schema: JSONObject, _ condition: String) {
     let type = schema.stringMember("type")
     if type.isEmpty {

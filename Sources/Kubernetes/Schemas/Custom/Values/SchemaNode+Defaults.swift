@@ -40,7 +40,6 @@ extension SchemaNode {
     }
   }
 
-  /// Returns a default value with the defaults of its own parts.
   private func withNestedDefaults(_ value: JSONValue, budget: inout Int) -> JSONValue {
     budget -= JSONSize(of: value).bytes
     return withDefaults(value, budget: &budget) ?? value

@@ -20,8 +20,7 @@ struct APIObjectClient: ObjectClient {
 
   var contextNamespace: String { namespace }
 
-  /// The request timeout. It is long, because the server may wait for admission webhooks, or
-  /// predict a rollout.
+  /// The timeout is long, because the server may wait for admission webhooks, or predict a rollout.
   private static let timeout = Duration.seconds(120)
 
   func customResourceDefinitions() async throws -> ClusterView {
@@ -147,7 +146,7 @@ struct APIObjectClient: ObjectClient {
     }
   }
 
-  /// Returns the path of a collection. A nil or empty namespace means the whole cluster.
+  /// A nil or empty namespace means the whole cluster.
   static func path(_ kind: Kind, in namespace: String?) throws -> String {
     let scope = try namespace.flatMap {
       $0.isEmpty ? nil : "/namespaces/\(try validatedPathSegment($0))"

@@ -13,11 +13,10 @@ protocol ObjectClient: Sendable {
   /// The namespace in which `get` and `plan` operate.
   var contextNamespace: String { get }
 
-  /// Returns the CustomResourceDefinitions.
   func customResourceDefinitions() async throws -> ClusterView
   /// Returns the object, if it exists, and a revision at which it had that state.
   func read(_ key: ObjectKey) async throws -> (object: StoredObject?, revision: Int64)
-  /// Returns the objects of a kind. A nil namespace means all namespaces.
+  /// A nil namespace means all namespaces.
   func list(_ kind: Kind, in namespace: String?, skipsUnreadable: Bool) async throws -> (
     objects: [StoredObject], revision: Int64
   )

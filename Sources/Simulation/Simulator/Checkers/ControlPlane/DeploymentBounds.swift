@@ -73,7 +73,6 @@ extension ClusterView {
 }
 
 extension StoredObject {
-  /// The `spec.replicas` of a workload.
   var specReplicas: Int64? { AnyKind.Workload(self).spec.replicas }
 
   var isActive: Bool { !meta.isBeingDeleted && pod?.isTerminal == false }

@@ -10,7 +10,6 @@ import ReconcilerKit
 protocol WorkloadScenario: ClusterScenario {
   /// The name used with `--story`.
   static var name: String { get }
-  /// The deliberate bugs that this scenario must detect.
   static var plantedBugs: [PlantedBug] { get }
 
   /// Generates the scenario. The plan lists the nodes, and a long scenario extends the plan's

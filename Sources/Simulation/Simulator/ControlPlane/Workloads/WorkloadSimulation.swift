@@ -26,12 +26,10 @@ public enum WorkloadSimulation {
 
   public static var scenarioNames: [String] { scenarios.map { $0.name } }
 
-  /// Returns the name of the default scenario for a seed.
   public static func defaultScenarioName(of seed: UInt64) -> String {
     scenarioNames[Int(seed % UInt64(scenarios.count))]
   }
 
-  /// The names of the deliberate bugs that the scenarios must detect.
   public static var plantedBugs: [String] { scenarios.flatMap { $0.plantedBugs.map(\.rawValue) } }
 
   /// Returns the name of the scenario that must detect a bug, or nil if the bug belongs to another

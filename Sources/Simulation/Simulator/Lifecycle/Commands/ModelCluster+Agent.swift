@@ -7,7 +7,6 @@ enum ModelAgentJob: CaseIterable {
 }
 
 extension ModelCluster {
-  /// Returns no effects if the job has nothing to do.
   mutating func perform(_ job: ModelAgentJob, on host: Int) throws -> [ModelEffect] {
     switch job {
     case .watch: return try runWatchJob(on: host)

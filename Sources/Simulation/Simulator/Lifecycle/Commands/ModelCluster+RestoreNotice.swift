@@ -36,7 +36,7 @@ extension ModelCluster {
     updateRestoreConflict(on: host) { $0.recordServing(uptime: uptime, restore: restore, now: $1) }
   }
 
-  /// Modifies the host's `RestoreConflict`. `change` also receives the host's current time.
+  /// `change` also receives the host's current time.
   mutating func updateRestoreConflict(
     on host: Int, _ change: (inout RestoreConflict, WallTime) -> Void
   ) {

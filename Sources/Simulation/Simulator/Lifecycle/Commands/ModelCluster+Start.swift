@@ -3,8 +3,8 @@ import ClusterCore
 
 /// Simulates `keelson up`.
 extension ModelCluster {
-  /// Starts a host. `waits` is false for a start at boot. A host that has a restore journal starts
-  /// only if `isRestoring` is set.
+  /// `waits` is false for a start at boot. A host that has a restore journal starts only if
+  /// `isRestoring` is set.
   static func startHostEffect(_ host: Int, waits: Bool = true, isRestoring: Bool = false)
     -> ModelEffect
   {

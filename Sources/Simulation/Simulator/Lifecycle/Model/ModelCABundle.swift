@@ -24,7 +24,7 @@ struct ModelCABundle: Hashable {
       predecessors: predecessors.map(\.lifetime))
   }
 
-  /// Applies a CA rotation step. `created` is the new CA that the `introduce` step adds.
+  /// `created` is the new CA that the `introduce` step adds.
   mutating func apply(_ step: CARotationState.Step, created: ModelCA) {
     switch step {
     case .introduce: successor = created

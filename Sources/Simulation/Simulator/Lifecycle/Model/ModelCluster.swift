@@ -78,7 +78,6 @@ struct ModelCluster {
       && hosts[client].side == hosts[server].side
   }
 
-  /// Returns true if `host` accepts the certificate of `peer`.
   func acceptsCertificate(_ host: Int, _ peer: Int, checksDates: Bool = true) -> Bool {
     guard let certificate = hosts[peer].files.certificate else { return false }
     let now = checksDates ? time(on: host) : nil
@@ -138,7 +137,6 @@ struct ModelCluster {
     throw UnavailableError(operation: "connect to the store")
   }
 
-  /// Returns the store that serves the requests of `client`.
   func storeIndex(for client: Int, includesOwn: Bool = true) throws -> Int {
     let server = try endpointHost(for: client, includesOwn: includesOwn)
     return hosts[server].files.member?.store ?? 0

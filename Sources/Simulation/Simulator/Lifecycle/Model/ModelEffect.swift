@@ -11,7 +11,6 @@ struct ModelEffect {
     (self.step, self.run) = (step, run)
   }
 
-  /// Creates an effect that has no further effects.
   static func leafEffect(_ step: Any, _ body: @escaping (inout ModelCluster) throws -> Void) -> Self
   {
     Self(step) { cluster in

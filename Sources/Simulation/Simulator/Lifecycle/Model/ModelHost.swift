@@ -13,7 +13,6 @@ struct ModelHost {
   var isDestroyed = false
   /// The host's side of a network partition. Only hosts on the same side can reach each other.
   var side = 0
-  /// Whether a firewall blocks all traffic of the host.
   var isFirewalled = false
   /// Whether the host runs a trial restore, which gets no API virtual IP.
   var isTrial = false

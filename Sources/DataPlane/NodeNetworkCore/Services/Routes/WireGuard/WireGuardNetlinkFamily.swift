@@ -37,7 +37,6 @@ public struct WireGuardNetlinkFamily: Sendable {
     NetlinkMessage(type: 16, header: header(command: 3), [.init(2, text: "wireguard")])
   }
 
-  /// Reads the response to `find`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     guard let field = try message.attributes(after: Self.headerBytes)[type: 1] else {
       throw .malformed

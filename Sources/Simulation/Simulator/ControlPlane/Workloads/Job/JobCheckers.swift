@@ -96,7 +96,6 @@ struct JobCountChecker: HistoryChecker {
 
 /// The checkers parse Jobs and pods independently, so that they do not share a reconciler's bugs.
 extension StoredObject {
-  /// The final condition of a Job that has finished.
   var finalJobCondition: Condition? { trueJobCondition("Complete") ?? trueJobCondition("Failed") }
 
   fileprivate func trueJobCondition(_ type: String) -> Condition? {

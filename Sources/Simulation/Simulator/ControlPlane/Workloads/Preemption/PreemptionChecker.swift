@@ -6,7 +6,6 @@ struct PreemptionChecker: HistoryChecker {
   static let name = "preemption"
   private typealias Role = PreemptionScenario.PodRole
 
-  /// The number of healthy pods that the budget requires.
   private let minAvailable: Int
   /// For each node, the number of pods that may still be preempted for the pods nominated to it.
   private var allowances: [String: Int] = [:]
