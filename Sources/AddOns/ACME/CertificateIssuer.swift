@@ -81,8 +81,7 @@ public struct CertificateIssuer: Sendable {
       failure = "\(error)"
       state.recordFailure(
         "\(error)", isValidation: sessionFailure?.isValidation == true,
-        retryAfter: sessionFailure?.retryAfter,
-        at: Machine.wallTime())
+        retryAfter: sessionFailure?.retryAfter, at: Machine.wallTime())
     }
     logger.log(
       failure == nil ? .info : .warn, failure ?? "stored a certificate",

@@ -27,8 +27,7 @@ public struct CertificateOrder: Sendable {
         && Self.usesKeelsonClass($0, in: view)
     }
     let requestedHosts = users.flatMap(Self.requestedCertificates).filter { $0.secret == secret }
-      .flatMap(
-        \.hosts)
+      .flatMap(\.hosts)
     guard !requestedHosts.isEmpty else { return }
     guard stored == nil || stored?.meta.annotations[Self.managedAnnotation] != nil else {
       problems = [

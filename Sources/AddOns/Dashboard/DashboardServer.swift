@@ -45,18 +45,14 @@ public struct DashboardServer: DashboardService {
   }
 
   public func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest {
-    do {
-      return try await sessions.credentials(of: request).applied(to: request)
-    } catch {
+    do { return try await sessions.credentials(of: request).applied(to: request) } catch {
       throw Self.apiStatus(of: error)
     }
   }
 
   public func handle(_ context: DashboardRequest) async -> APIResponse {
     var response: APIResponse
-    do {
-      response = try await route(context)
-    } catch {
+    do { response = try await route(context) } catch {
       response = Self.apiStatus(of: error).response
     }
     for field in DashboardAsset.securityFields { response.fields.append(field) }

@@ -9,9 +9,7 @@ import Registry
 /// Users who may not list namespaces cannot find their own namespaces through the Kubernetes API.
 enum UserReport {
   static func json(for context: DashboardRequest) throws(APIStatus) -> JSONValue {
-    guard context.user != .anonymous else {
-      throw APIStatus(401, "Unauthorized", "not signed in")
-    }
+    guard context.user != .anonymous else { throw APIStatus(401, "Unauthorized", "not signed in") }
     let names = context.view.objects(.namespace).map(\.meta.name).filter {
       context.allows(AccessAttributes("list", .pod, in: $0))
     }

@@ -59,8 +59,7 @@ extension [TimeSeries] {
 
   /// Replaces each sample's value, and drops the sample where `transform` returns nil.
   func mapValues(keepsName: Bool = false, _ transform: (Sample) -> Double?)
-    throws(QueryEvaluationError)
-    -> [TimeSeries]
+    throws(QueryEvaluationError) -> [TimeSeries]
   {
     try map { series in
       TimeSeries(

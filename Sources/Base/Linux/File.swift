@@ -159,9 +159,7 @@ public enum Files {
 
   /// Creates the directory and its parents. It is no error if they exist.
   public static func makeDirectories(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
-    do {
-      try makeDirectory(path, mode: mode)
-    } catch .exists {
+    do { try makeDirectory(path, mode: mode) } catch .exists {
       guard try status(path).kind == .directory else { throw .notDirectory }
     } catch .notFound {
       let parent = directory(of: path)

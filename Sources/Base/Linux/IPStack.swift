@@ -9,8 +9,7 @@ public enum IPStack {
   public static var families: [IPFamily] { Files.exists(ipv6Directory) ? [.v4, .v6] : [.v4] }
 
   /// Returns true if forwarding was disabled before.
-  @discardableResult
-  public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
+  @discardableResult public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
     let path =
       family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6SysctlPath("forwarding", of: "all")
     guard try Files.read(path) == "0\n" else { return false }

@@ -71,8 +71,7 @@ public enum ProcessProblems {
     return stride(from: 0, to: fields.count - 3, by: 4).map {
       OperationalProblem(
         OperationalProblem.Kind(rawValue: fields[$0]) ?? .other, subject: fields[$0 + 1],
-        fields[$0 + 2],
-        fix: fields[$0 + 3])
+        fields[$0 + 2], fix: fields[$0 + 3])
     }
   }
 }

@@ -35,9 +35,7 @@ public struct APIServerConfiguration: Sendable {
   /// The core's configuration, with the public keys of the service account tokens.
   var coreWithKeys: APICore.Configuration {
     var core = core
-    do throws(CryptoError) {
-      core.settings.tokenKeys = try tokens?.verifier.jwkSet()
-    } catch {
+    do throws(CryptoError) { core.settings.tokenKeys = try tokens?.verifier.jwkSet() } catch {
       preconditionFailure("a key on P-256 has a point: \(error)")
     }
     return core
@@ -72,9 +70,7 @@ public struct TokenKeys: Sendable {
       return .verified(claims: try? verifier.verifiedClaims(of: token))
     case .sign(let claims):
       guard let signer else { return .failed("this API server has no service account signing key") }
-      do throws(CryptoError) {
-        return .signed(token: try signer.signToken(claims: claims))
-      } catch {
+      do throws(CryptoError) { return .signed(token: try signer.signToken(claims: claims)) } catch {
         return .failed(error.description)
       }
     }

@@ -116,8 +116,7 @@ final class OutboundCaller {
     case .unreachable(.closed(let address, let reason)):
       "dial tcp \(address): connect: \(reason.description.lowercased())"
     case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,
-      .invalidProxy,
-      .rejectedByProxy:
+      .invalidProxy, .rejectedByProxy:
       error.description
     }
   }

@@ -141,8 +141,7 @@ final class RequestMetrics {
     let key = SeriesKey(
       verb: sample.info?.verb, resource: resource,
       subresource: subresource.isEmpty || Self.subresources.contains(subresource)
-        ? subresource : "",
-      scope: request.map { Scope($0, verb: sample.info?.verb) })
+        ? subresource : "", scope: request.map { Scope($0, verb: sample.info?.verb) })
     if let known = series[key] { return known }
     let created = Series(key, request)
     series[key] = created

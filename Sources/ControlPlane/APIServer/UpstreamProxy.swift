@@ -67,8 +67,7 @@ final class UpstreamProxy {
     ) { [weak self] in self?.handleStreamEvent($0, for: id) }
     streams[id] = ProxiedRequest(
       stream: stream, relayedResponse: AgentResponse(to: request),
-      wantsUpgrade: !request.fields.isEmpty,
-      agent: request)
+      wantsUpgrade: !request.fields.isEmpty, agent: request)
   }
 
   func forwardRequest(_ id: RequestID, _ request: ProxyRequest) {
@@ -97,8 +96,7 @@ final class UpstreamProxy {
       streams[id] = ProxiedRequest(
         stream: try proxy.stream(extensionCall) { [weak self] in
           self?.handleStreamEvent($0, for: id)
-        },
-        relayedResponse: ExtensionResponse(),
+        }, relayedResponse: ExtensionResponse(),
         wantsUpgrade: !extensionCall.call.fields.upgrades.isEmpty, agent: nil)
     } catch {
       dispatcher.respond(id, ExtensionResponse().failureResponse(error.text))
@@ -222,8 +220,7 @@ final class UpstreamProxy {
       "dial tcp \(address): connect: \(reason)"
     case .timedOut: "net/http: timeout awaiting response headers"
     case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,
-      .invalidProxy,
-      .rejectedByProxy:
+      .invalidProxy, .rejectedByProxy:
       error.description
     }
   }

@@ -14,8 +14,7 @@ extension KindRules {
       update: { $0.validateConfigMapUpdate($1, replacing: $2) }),
     .secret: KindRules(
       defaults: { ClusterDefaults.applyToSecret(&$0[as: CoreV1.Secret.self]) },
-      content: { $0.validateSecret($1) },
-      update: { $0.validateSecretUpdate($1, replacing: $2) }),
+      content: { $0.validateSecret($1) }, update: { $0.validateSecretUpdate($1, replacing: $2) }),
     .serviceAccount: KindRules(defaults: ClusterDefaults.defaultServiceAccount),
   ]
 
@@ -38,8 +37,7 @@ extension KindRules {
     .ingress: KindRules(
       countsGenerations: true, clusterAdmission: ClusterAdmission.setDefaultIngressClass,
       newStatus: emptyBalancer, content: { $0.validateIngress($1) },
-      newContent: { $0.validateNewIngress($1) },
-      status: { $0.validateLoadBalancerStatus($1) }),
+      newContent: { $0.validateNewIngress($1) }, status: { $0.validateLoadBalancerStatus($1) }),
     kind("ingressclasses"): KindRules(
       countsGenerations: true, defaults: { ConstantDefaults.ingressClass.apply(to: &$0) },
       content: { $0.validateIngressClass($1) },
@@ -121,8 +119,7 @@ extension KindRules {
       newStatus: emptyStatus, content: { $0.validateFlowSchema($1) }),
     kind("prioritylevelconfigurations"): KindRules(
       countsGenerations: true, defaults: ClusterDefaults.defaultPriorityLevel,
-      newStatus: emptyStatus,
-      content: { $0.validatePriorityLevel($1) }),
+      newStatus: emptyStatus, content: { $0.validatePriorityLevel($1) }),
   ]
 
   private static let admissionKinds: [Kind: KindRules] = [

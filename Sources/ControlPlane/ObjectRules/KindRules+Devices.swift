@@ -6,15 +6,13 @@ extension KindRules {
   static let devices: [Kind: KindRules] = [
     .deviceClass: KindRules(countsGenerations: true, content: { $0.validateDeviceClass($1) }),
     .resourceSlice: KindRules(
-      countsGenerations: true, completion: setTaintTimes,
-      content: { $0.validateResourceSlice($1) },
+      countsGenerations: true, completion: setTaintTimes, content: { $0.validateResourceSlice($1) },
       update: { $0.validateResourceSliceUpdate($1, replacing: $2) }),
     .resourceClaim: KindRules(
       defaults: { _ = defaultResourceClaim(&$0) },
       clusterAdmission: {
         checkAdminAccess(in: ResourceV1.ResourceClaim($0).spec, of: $0, .resourceClaim, $1)
-      },
-      newStatus: { $0["status"] = [:] }, content: { $0.validateResourceClaimSpec(of: $1) },
+      }, newStatus: { $0["status"] = [:] }, content: { $0.validateResourceClaimSpec(of: $1) },
       update: { $0.validateImmutableValue("spec", of: $1, replacing: $2) },
       status: { $0.validateResourceClaimStatus($1) }),
     .resourceClaimTemplate: KindRules(
@@ -22,8 +20,7 @@ extension KindRules {
       clusterAdmission: {
         checkAdminAccess(
           in: ResourceV1.ResourceClaimTemplate($0).spec.spec, of: $0, .resourceClaimTemplate, $1)
-      },
-      content: { $0.validateResourceClaimTemplate($1) },
+      }, content: { $0.validateResourceClaimTemplate($1) },
       update: { $0.validateImmutableValue("spec", of: $1, replacing: $2) }),
   ]
 

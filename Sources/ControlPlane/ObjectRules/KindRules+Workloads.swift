@@ -24,8 +24,7 @@ extension KindRules {
         "currentNumberScheduled": 0, "numberMisscheduled": 0, "desiredNumberScheduled": 0,
         "numberReady": 0,
       ]
-    },
-    content: { $0.validateDaemonSet($1) },
+    }, content: { $0.validateDaemonSet($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: { $0.validateDaemonSetStatus($1) })
 
@@ -56,9 +55,8 @@ extension KindRules {
   private static let job = KindRules(
     countsGenerations: true, defaults: Defaults.defaultJob,
     completion: { BuiltInAdmission.generateJobSelector(&$0[as: BatchV1.Job.self]) },
-    newStatus: { $0["status"] = .object(JSONObject()) },
-    content: { $0.validateJob($1) }, newContent: { $0.validateNewJob($1) },
-    update: { $0.validateJobUpdate($1, replacing: $2) },
+    newStatus: { $0["status"] = .object(JSONObject()) }, content: { $0.validateJob($1) },
+    newContent: { $0.validateNewJob($1) }, update: { $0.validateJobUpdate($1, replacing: $2) },
     status: { $0.validateJobStatus($1) })
 
   private static let cronJob = KindRules(
@@ -83,8 +81,7 @@ extension KindRules {
       $0["status"] = [
         "disruptionsAllowed": 0, "currentHealthy": 0, "desiredHealthy": 0, "expectedPods": 0,
       ]
-    },
-    content: { $0.validatePodDisruptionBudget($1) }, status: { $0.validateDisruptionStatus($1) })
+    }, content: { $0.validatePodDisruptionBudget($1) }, status: { $0.validateDisruptionStatus($1) })
 
   // MARK: - Storage
 
@@ -103,8 +100,7 @@ extension KindRules {
       volume[as: CoreV1.PersistentVolume.self].status = .init { [volume] in
         ($0.phase, $0.lastPhaseTransitionTime) = ("Pending", volume.metadata.creationTimestamp)
       }
-    },
-    content: { $0.validatePersistentVolume($1) },
+    }, content: { $0.validatePersistentVolume($1) },
     update: { $0.validatePersistentVolumeUpdate($1, replacing: $2) })
 
   private static let storageClass = KindRules(
@@ -133,12 +129,10 @@ extension KindRules {
         spec["drivers"] = .null
         return true
       }
-    },
-    content: { $0.validateCSINode($1) })
+    }, content: { $0.validateCSINode($1) })
 
   private static let volumeAttachment = KindRules(
-    newStatus: { $0["status"] = ["attached": false] },
-    content: { $0.validateVolumeAttachment($1) },
+    newStatus: { $0["status"] = ["attached": false] }, content: { $0.validateVolumeAttachment($1) },
     update: { $0.validateVolumeAttachmentUpdate($1, replacing: $2) })
 
   private static let csiStorageCapacity = KindRules(

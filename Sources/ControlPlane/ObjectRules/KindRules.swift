@@ -68,13 +68,11 @@ public struct KindRules: Sendable {
     newContent: {
       $0.validateNewPod($1)
       $0.validateAppArmorAnnotations(of: $1)
-    },
-    update: { $0.validatePodUpdate($1, replacing: $2) }, status: { $0.validatePodStatus($1) })
+    }, update: { $0.validatePodUpdate($1, replacing: $2) }, status: { $0.validatePodStatus($1) })
 
   private static let deployment = KindRules(
     countsGenerations: true, defaults: Defaults.defaultDeployment,
-    newStatus: { $0["status"] = .object(JSONObject()) },
-    content: { $0.validateDeployment($1) },
+    newStatus: { $0["status"] = .object(JSONObject()) }, content: { $0.validateDeployment($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: {
       $0.validateWorkloadStatus(
@@ -87,8 +85,7 @@ public struct KindRules: Sendable {
 
   private static let replicaSet = KindRules(
     countsGenerations: true, defaults: Defaults.defaultReplicaSet,
-    newStatus: { $0["status"] = ["replicas": 0] },
-    content: { $0.validateReplicaSet($1) },
+    newStatus: { $0["status"] = ["replicas": 0] }, content: { $0.validateReplicaSet($1) },
     update: { $0.validateImmutableSelector($1, replacing: $2) },
     status: {
       $0.validateWorkloadStatus(
@@ -104,8 +101,7 @@ public struct KindRules: Sendable {
   private static let node = KindRules(
     defaults: { Defaults.syncPodCIDRs(of: &$0[as: CoreV1.Node.self]) },
     admission: { BuiltInAdmission.admitNewNode(&$0[as: CoreV1.Node.self]) },
-    newStatus: Defaults.defaultNodeStatus,
-    content: { $0.validateNode($1) },
+    newStatus: Defaults.defaultNodeStatus, content: { $0.validateNode($1) },
     update: { $0.validateNodeUpdate($1, replacing: $2) },
     status: {
       $0.validateQuantities("capacity", of: $1)

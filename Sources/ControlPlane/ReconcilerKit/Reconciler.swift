@@ -27,9 +27,7 @@ public protocol Reconciler: Sendable {
   /// Returns the keys to reconcile after an object was added (`old` is nil), updated or deleted
   /// (`new` is nil). Both versions are passed, because each may refer to different objects. `view`
   /// already includes the change.
-  func affectedKeys(
-    old: StoredObject?, new: StoredObject?, in view: ClusterView
-  ) -> [WorkKey]
+  func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey]
   /// Returns the keys to reconcile while an object cannot be decoded. Empty by default.
   func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
   /// Builds an optional index of the view. The runtime updates it with every later change to

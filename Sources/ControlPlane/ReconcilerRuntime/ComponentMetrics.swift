@@ -57,9 +57,8 @@ public final class ComponentMetrics: Sendable {
 
   private func addQueueMetrics(_ index: Int, _ reconciler: ReconcilerStatus) {
     let labels: MetricsRegistry.Labels = ["name": reconciler.name]
-    registry.addComputedGauge(
-      "workqueue_depth", help: "Current depth of workqueue", labels: labels
-    ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].queueDepth) } }
+    registry.addComputedGauge("workqueue_depth", help: "Current depth of workqueue", labels: labels)
+    { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].queueDepth) } }
     registry.addComputedCounter(
       "workqueue_adds_total", help: "Total number of adds handled by workqueue", labels: labels
     ) { [unowned self] in readLatestValue { Double($0.status.reconcilers[index].counters.adds) } }

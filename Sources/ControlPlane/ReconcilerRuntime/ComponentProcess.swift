@@ -121,9 +121,7 @@ public final class ComponentProcess {
   }
 
   private func save(lease: Int64) {
-    do throws(Errno) {
-      try leaseFile?.save(lease)
-    } catch {
+    do throws(Errno) { try leaseFile?.save(lease) } catch {
       logger.warn(
         "failed to save the leader election lease ID; "
           + "after a restart, this process will have to wait for the old lease to expire",

@@ -216,10 +216,7 @@ public struct ControlComponent: Core, Sendable {
     // The end of the step schedules the next wakeup, if one is needed.
     case (.running, .tick): wakeAt = nil
     case (_, .tick), (_, .start), (_, .usage), (_, .externalCallFinished), (_, .admitted),
-      (.notStarted, .store),
-      (.stopping, .store),
-      (.stopped, .store),
-      (.stopped, .stop):
+      (.notStarted, .store), (.stopping, .store), (.stopped, .store), (.stopped, .stop):
       break
     }
   }
@@ -350,11 +347,9 @@ public struct ControlComponent: Core, Sendable {
       informers: zip(collections, informers).filter { !$0.0.isGroup }.map { collection, informer in
         InformerStatus(
           collection: collection, isWatched: shouldWatch(collection), hasSynced: informer.isListed,
-          revision: informer.revision,
-          lastMessageTime: informer.lastResponseAt, lists: informer.listCount,
-          objects: view.objects(in: collection).count)
-      },
-      lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,
+          revision: informer.revision, lastMessageTime: informer.lastResponseAt,
+          lists: informer.listCount, objects: view.objects(in: collection).count)
+      }, lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,
       quarantinedKeys: quarantine.skippedKeyCount(in: view))
   }
 }

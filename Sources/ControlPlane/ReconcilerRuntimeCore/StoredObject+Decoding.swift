@@ -33,8 +33,7 @@ extension StoredObject {
     let keepsValue = keepsText || isTextOnly || key.collection == .network
     self.init(
       key: key, json: try Self.decodeJSON(of: kv, at: key, &subtrees),
-      createRevision: kv.createRevision,
-      modRevision: kv.modRevision, lease: kv.lease,
+      createRevision: kv.createRevision, modRevision: kv.modRevision, lease: kv.lease,
       value: keepsValue ? Bytes(kv.value.array) : nil, retainsTree: !isTextOnly)
   }
 

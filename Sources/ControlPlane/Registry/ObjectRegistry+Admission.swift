@@ -17,8 +17,7 @@ extension ObjectRegistry {
 
   /// Runs the mutating policies and webhooks, and returns whether they changed the object. See
   /// `AdmissionChain.runMutatingAdmission` for the two edit closures.
-  @discardableResult
-  func runMutatingAdmission(
+  @discardableResult func runMutatingAdmission(
     _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
     _ context: AdmissionContext, notes: inout AdmissionNotes, applyDefaults: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
@@ -43,8 +42,7 @@ extension ObjectRegistry {
   /// Validates the final object with Pod Security, the policies and the validating webhooks.
   func runValidatingAdmission(
     _ object: JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
-    _ context: AdmissionContext,
-    notes: inout AdmissionNotes
+    _ context: AdmissionContext, notes: inout AdmissionNotes
   ) throws(Rejection) {
     try PodSecurity.validate(object, attempt, in: view, notes: &notes)
     try NamespaceOptInAdmission.checkAnnotationsAllowed(object, attempt, in: view)
@@ -97,8 +95,7 @@ extension ObjectRegistry {
   /// Returns the admission chain, or nil if no admission applies. `object` is nil for a deletion.
   func makeAdmissionChain(
     _ attempt: WriteAttempt, _ object: JSONObject?, as documentKind: Kind? = nil,
-    in view: ClusterView,
-    _ context: AdmissionContext
+    in view: ClusterView, _ context: AdmissionContext
   ) -> AdmissionChain? {
     guard !view.admission.isEmpty, !context.isExempt else { return nil }
     let old = attempt.old?.versionedJSON
@@ -108,8 +105,7 @@ extension ObjectRegistry {
     (request.subresource, request.documentKind) = (attempt.subresource, documentKind)
     let name = named.metadata.name
     if context.server?.isDeleteCollection != true { request.name = name }
-    request.namespace =
-      attempt.kind == .namespace ? name : named.metadata.namespace
+    request.namespace = attempt.kind == .namespace ? name : named.metadata.namespace
     request.user = context.user ?? Self.userInfo(of: writer)
     request.options = context.server?.options ?? attempt.options
     request.isDryRun = request.options["dryRun"] != nil

@@ -78,9 +78,7 @@ extension ObjectRegistry {
     object = object.inSerializedForm(of: kind)
     let apiVersion = context.manager?.apiVersion
     let errors = Validation.errors(inNew: object, of: kind, rules, sentAs: apiVersion)
-    guard errors.isEmpty else {
-      throw .invalid(kind, name: object.metadata.name, errors)
-    }
+    guard errors.isEmpty else { throw .invalid(kind, name: object.metadata.name, errors) }
     return object
   }
 

@@ -35,12 +35,10 @@ extension ObjectRegistry {
       "metadata": [
         "name": .string(name), "namespace": .string(namespaceName),
         "uid": .string(ObjectNames.generateUID(&context.random)), "creationTimestamp": now,
-      ],
-      "involvedObject": .object(involved), "reason": .string(planned.reason),
+      ], "involvedObject": .object(involved), "reason": .string(planned.reason),
       "message": .string(Self.truncatedMessage(planned.message)),
-      "source": ["component": .string(writer)],
-      "firstTimestamp": now, "lastTimestamp": now, "count": 1,
-      "type": .string(planned.type.rawValue), "eventTime": nil,
+      "source": ["component": .string(writer)], "firstTimestamp": now, "lastTimestamp": now,
+      "count": 1, "type": .string(planned.type.rawValue), "eventTime": nil,
       "reportingComponent": .string(writer), "reportingInstance": "",
     ]
     transaction.addCompare(namespace.key, modRevision: namespace.modRevision)

@@ -60,8 +60,7 @@ extension ObjectRegistry {
   /// Returns the current object with the subresource's fields from `json`.
   private static func withSubresourceFields(
     _ subresource: WriteIntent.Subresource, of json: JSONObject, _ current: JSONObject,
-    _ kind: Kind,
-    at now: WallTime
+    _ kind: Kind, at now: WallTime
   ) -> JSONObject {
     var object = current
     switch subresource {

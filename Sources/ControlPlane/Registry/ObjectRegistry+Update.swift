@@ -28,8 +28,7 @@ extension ObjectRegistry {
     // An older release stored values as they were spelled. Normalizing them is not a change either.
     var desired = Self.withDefaults(json, replacing: current, key.kind, rules)
     if let type = Schema.kubernetes.type(of: key.kind),
-      case let normalized = type.canonicalized(before),
-      normalized != before
+      case let normalized = type.canonicalized(before), normalized != before
     {
       (before, desired) = (normalized, type.canonicalized(desired))
     }
@@ -70,8 +69,7 @@ extension ObjectRegistry {
       try runValidatingAdmission(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.put(key, object)
       transaction.writes += allocations
-      try Self.enforceLimits(
-        of: key.kind, object, replacing: before, in: view, into: &transaction)
+      try Self.enforceLimits(of: key.kind, object, replacing: before, in: view, into: &transaction)
     }
   }
 
@@ -199,8 +197,7 @@ extension ObjectRegistry {
     if let assigned = pod.pod?.node, !assigned.isEmpty {
       throw .conflict(
         .binding, name: key.name,
-        reason: "pod \(key.name) is already assigned to node \"\(assigned)\""
-      )
+        reason: "pod \(key.name) is already assigned to node \"\(assigned)\"")
     }
     guard !pod.meta.isBeingDeleted else {
       throw .conflict(

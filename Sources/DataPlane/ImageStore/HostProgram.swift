@@ -30,9 +30,7 @@ struct HostProgram {
     var specification = ProcessSpecification(path, arguments)
     specification.descriptors = [input, results.writer.rawValue, errors.writer.rawValue]
     let process = try Process.spawn(specification)
-    do {
-      try results.takeReader().forEachChunk(output)
-    } catch {
+    do { try results.takeReader().forEachChunk(output) } catch {
       try process.signal(.kill)
       _ = try process.wait()
       throw error

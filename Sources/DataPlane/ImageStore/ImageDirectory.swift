@@ -64,9 +64,7 @@ public struct ImageDirectory: Sendable {
       try withLock {
         guard let image = choose(try readCatalog()) else { return nil }
         let link = "\(holds)/\(image.id.hex)-\(ContentDigest(of: Bytes(holder)).hex)"
-        do throws(Errno) {
-          try Files.makeSymbolicLink(link, to: holder)
-        } catch {
+        do throws(Errno) { try Files.makeSymbolicLink(link, to: holder) } catch {
           guard error == .exists else { throw error }
         }
         try markUsed(image.id)
@@ -140,13 +138,9 @@ public struct ImageDirectory: Sendable {
   func withImageErrors<Value>(to action: String, _ body: () throws -> Value) throws(ImageError)
     -> Value
   {
-    do {
-      return try body()
-    } catch let error as ImageError {
-      throw error
-    } catch let error as Errno where error.isDiskFull {
-      throw .diskFull(directory: path)
-    } catch {
+    do { return try body() } catch let error as ImageError { throw error } catch let error as Errno
+      where error.isDiskFull
+    { throw .diskFull(directory: path) } catch {
       throw .host(action: "\(action) in \(path)", reason: "\(error)")
     }
   }

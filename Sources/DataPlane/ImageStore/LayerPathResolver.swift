@@ -41,9 +41,7 @@ final class LayerPathResolver {
 
   /// Opens a directory, or returns nil if a component is missing or is not a directory itself.
   func openIfExists(_ path: TarPath) throws(Errno) -> OpenLayerDirectory? {
-    do throws(Errno) {
-      return try openDirectory(path)
-    } catch {
+    do throws(Errno) { return try openDirectory(path) } catch {
       guard [.notFound, .notDirectory, Self.symbolicLinkFound].contains(error) else { throw error }
       return nil
     }

@@ -142,9 +142,7 @@ final class LayerUnpacker {
   {
     try destination.setOwner(user: entry.user, group: entry.group)
     for (name, value) in entry.attributes {
-      do throws(Errno) {
-        try destination.setAttribute(name, to: value)
-      } catch {
+      do throws(Errno) { try destination.setAttribute(name, to: value) } catch {
         // Linux rejects attributes of other systems, and user attributes on links and devices.
         let isMisplaced = error == .notPermitted && name.hasPrefix("user.")
         guard error == .notSupported || isMisplaced else { throw error }

@@ -48,9 +48,7 @@ final class RegistrySession: Sendable {
 
   /// Returns the digest of a manifest from a HEAD request, or nil if a GET request is needed.
   func fetchManifestDigest(of version: ImageReference.TagOrDigest) throws -> ContentDigest? {
-    do {
-      return try fetchUntilComplete(.manifest(version), into: nil) { _ in false }
-    } catch {
+    do { return try fetchUntilComplete(.manifest(version), into: nil) { _ in false } } catch {
       guard let imageError = error as? ImageError,
         RegistryFetch.shouldRetryWithGet(after: imageError)
       else {
@@ -131,8 +129,7 @@ extension HTTPClientError {
     case .unreachable(.closed(_, .connection(let errno))): errno == .connectionReset
     case .truncated: true
     case .unreachable, .unsupportedScheme, .invalidResponse, .bodyTooLarge, .timedOut,
-      .invalidProxy,
-      .rejectedByProxy:
+      .invalidProxy, .rejectedByProxy:
       false
     }
   }

@@ -51,8 +51,7 @@ extension StoredImage {
     else { return nil }
     self.init(
       repository: repository, digest: digest, tags: value.stringArrayField("tags"),
-      manifest: manifest,
-      id: id,
+      manifest: manifest, id: id,
       layers: value.stringArrayField("layers").compactMap { ContentDigest($0) },
       diffIDs: value.stringArrayField("diffIDs").compactMap { ContentDigest($0) }, sizeBytes: size,
       isImported: value["imported"]?.bool == true,

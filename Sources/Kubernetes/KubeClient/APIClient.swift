@@ -26,9 +26,7 @@ public struct APIClient: Sendable {
   }
 
   public init(_ context: KubeconfigContext, bodyBytesMax: Int, loop: EventLoop) throws(APIFailure) {
-    do {
-      route = try APITransport(context, bodyBytesMax: bodyBytesMax, loop: loop)
-    } catch {
+    do { route = try APITransport(context, bodyBytesMax: bodyBytesMax, loop: loop) } catch {
       throw APIFailure(
         "cannot use kubeconfig credentials for \(context.server.authority): \(error)")
     }
@@ -111,10 +109,9 @@ public struct APIClient: Sendable {
     }
   }
 
-  @discardableResult
-  public func sendJSON(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
-    async throws(APIFailure) -> JSONValue
-  {
+  @discardableResult public func sendJSON(
+    _ method: Bytes, _ path: String, sending body: JSONValue, as type: String
+  ) async throws(APIFailure) -> JSONValue {
     let response = try await send(method, path, contentType: type, body: Bytes(body.text()))
     return try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }

@@ -13,8 +13,7 @@ extension JSONObject {
   }
 
   /// Moves a member out and replaces it with null, so that modifying it needs no copy.
-  @inline(never)
-  private mutating func extractObject(_ name: String) -> JSONObject {
+  @inline(never) private mutating func extractObject(_ name: String) -> JSONObject {
     defer { self[name] = .null }
     return self[name]?.object ?? JSONObject()
   }

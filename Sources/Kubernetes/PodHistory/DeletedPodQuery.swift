@@ -42,9 +42,7 @@ public struct DeletedPodQuery: Equatable, Sendable {
     let (defaultLimit, maximumLimit) = name.isEmpty ? (500, 5000) : (5, 20)
     guard let limit = Int(parameter("limit") ?? "\(defaultLimit)"),
       (1...maximumLimit).contains(limit)
-    else {
-      throw ParameterError(message: "limit: expected a number from 1 to \(maximumLimit)")
-    }
+    else { throw ParameterError(message: "limit: expected a number from 1 to \(maximumLimit)") }
     self.limit = limit
   }
 

@@ -45,9 +45,7 @@ public struct SymmetricKey: EncryptionKey {
     var tag = [UInt8](repeating: 0, count: Self.tagBytes)
     guard
       let body = encryptOrDecrypt(plain, salt: salt, context: context, tag: &tag, isSealing: true)
-    else {
-      preconditionFailure("OpenSSL lacks AES-GCM: \(popOpenSSLError())")
-    }
+    else { preconditionFailure("OpenSSL lacks AES-GCM: \(popOpenSSLError())") }
     return Bytes(joining: [salt, body, Bytes(tag)])
   }
 

@@ -138,9 +138,7 @@ public final class TLSContext: Sendable {
   /// certificate.
   private static func load(_ settings: TLSSettings) throws(CryptoError) -> LoadedContext {
     let before = stamps(of: settings)
-    do {
-      return LoadedContext(context: try ContextHandle(settings), stamps: before)
-    } catch {
+    do { return LoadedContext(context: try ContextHandle(settings), stamps: before) } catch {
       if case .keyMismatch = error, let pending = settings.credentials?.pending {
         var renewed = settings
         renewed.credentials = pending

@@ -70,9 +70,7 @@ public struct TLSPolicy: Hashable, Sendable {
     }
     guard let revocationFile else { return }
     let lists: [RevocationList]
-    do {
-      lists = try RevocationList.loadAll(inFile: revocationFile)
-    } catch {
+    do { lists = try RevocationList.loadAll(inFile: revocationFile) } catch {
       throw .certificateRejected(code: Int(X509_V_ERR_UNABLE_TO_GET_CRL), reason: error.description)
     }
     if lists.contains(where: { chain.contains(where: $0.revokes) }) {

@@ -229,9 +229,8 @@ internal import COpenSSL
     clearErrorQueue()
     // Safety: OpenSSL writes at most the buffer's length and returns the count. Only those bytes
     // are read.
-    return unsafe withUnsafeTemporaryAllocation(
-      byteCount: BufferLimits.recordBytes, alignment: 16
-    ) { scratch in
+    return unsafe withUnsafeTemporaryAllocation(byteCount: BufferLimits.recordBytes, alignment: 16)
+    { scratch in
       let readCount = unsafe SSL_read(ssl, scratch.baseAddress, Int32(scratch.count))
       if readCount > 0 {
         unsafe buffer.write(unsafe: UnsafeRawBufferPointer(rebasing: scratch[..<Int(readCount)]))

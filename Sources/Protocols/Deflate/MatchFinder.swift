@@ -51,8 +51,7 @@ struct MatchFinder {
   }
 
   /// Inserts a position at the head of its chain and returns the previous head.
-  @discardableResult
-  private mutating func insertIntoChain(_ position: Int) -> Int {
+  @discardableResult private mutating func insertIntoChain(_ position: Int) -> Int {
     guard position + Self.hashedBytes <= bytes.count else { return Self.noPosition }
     var word: UInt32 = 0
     for step in 0..<Self.hashedBytes { word = word << 8 | UInt32(bytes[position + step]) }

@@ -62,8 +62,7 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   // MARK: - Typed access
 
   /// Returns the error for a value that is missing or does not match the description.
-  @inline(never)
-  public func expectationError(_ description: String) -> Failure {
+  @inline(never) public func expectationError(_ description: String) -> Failure {
     if memberName != nil, !isPresent { return Failure(missing: path, expected: description) }
     return Failure(path: path, expected: description)
   }

@@ -50,8 +50,7 @@ public struct SharedSubtrees: Sendable {
   /// is a prefix of another's, so the caller need not find the end of the object first.
   func recentObject(atStartOf text: Bytes) -> LazyJSONObject? {
     guard !recent.isEmpty, let slot = Self.recentSlotIndex(of: text),
-      let object = objects[recent[slot]],
-      object.isCompact, text.hasPrefix(object.text)
+      let object = objects[recent[slot]], object.isCompact, text.hasPrefix(object.text)
     else { return nil }
     return object
   }

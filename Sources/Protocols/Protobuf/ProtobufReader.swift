@@ -203,8 +203,7 @@ public struct ProtobufReader: Sendable {
   }
 
   /// Limits the reader to an embedded message. Returns the outer end offset for `leaveMessage`.
-  @inlinable
-  mutating func enterMessage(_ field: ProtobufField) throws(ProtobufError) -> Int {
+  @inlinable mutating func enterMessage(_ field: ProtobufField) throws(ProtobufError) -> Int {
     let length = try readLength(field)
     guard depth < Self.depthMax else { throw .tooDeep(offset: offset) }
     let outerEnd = end
@@ -213,15 +212,13 @@ public struct ProtobufReader: Sendable {
     return outerEnd
   }
 
-  @inlinable
-  mutating func leaveMessage(to outerEnd: Int) {
+  @inlinable mutating func leaveMessage(to outerEnd: Int) {
     precondition(offset == end, "an embedded message was left before its end")
     depth -= 1
     end = outerEnd
   }
 
-  @inlinable
-  func wrongWireTypeError(_ field: ProtobufField) -> ProtobufError {
+  @inlinable func wrongWireTypeError(_ field: ProtobufField) -> ProtobufError {
     .unexpectedWireType(field.wireType, field: field.number)
   }
 }

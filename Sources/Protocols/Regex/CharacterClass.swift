@@ -65,13 +65,11 @@ final class CharacterClass: Sendable {
   /// The POSIX classes, such as `[[:alpha:]]`, by name.
   static let posix: [String: Ranges] = [
     "alnum": rangesFromPairs("09AZaz"), "alpha": rangesFromPairs("AZaz"),
-    "ascii": rangesFromPairs("\0\u{7F}"),
-    "blank": rangesFromPairs("\t\t  "), "cntrl": rangesFromPairs("\0\u{1F}\u{7F}\u{7F}"),
-    "digit": rangesFromPairs("09"),
+    "ascii": rangesFromPairs("\0\u{7F}"), "blank": rangesFromPairs("\t\t  "),
+    "cntrl": rangesFromPairs("\0\u{1F}\u{7F}\u{7F}"), "digit": rangesFromPairs("09"),
     "graph": rangesFromPairs("!~"), "lower": rangesFromPairs("az"), "print": rangesFromPairs(" ~"),
-    "punct": rangesFromPairs("!/:@[`{~"),
-    "space": rangesFromPairs("\t\r  "), "upper": rangesFromPairs("AZ"), "word": word,
-    "xdigit": rangesFromPairs("09AFaf"),
+    "punct": rangesFromPairs("!/:@[`{~"), "space": rangesFromPairs("\t\r  "),
+    "upper": rangesFromPairs("AZ"), "word": word, "xdigit": rangesFromPairs("09AFaf"),
   ]
 
   private static func rangesFromPairs(_ ends: String) -> Ranges {

@@ -18,9 +18,7 @@ struct RegexProgram: Sendable {
   private struct TooLargeError: Error {}
 
   init(_ expression: RegexExpression, of text: String) throws(PatternError) {
-    do throws(TooLargeError) {
-      try compile(expression)
-    } catch {
+    do throws(TooLargeError) { try compile(expression) } catch {
       throw PatternError(kind: .size, part: text)
     }
   }
@@ -62,9 +60,7 @@ struct RegexProgram: Sendable {
 
   private mutating func compileRepetition(
     _ body: RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool
-  )
-    throws(TooLargeError)
-  {
+  ) throws(TooLargeError) {
     func makeFork(again: Int, done: Int) -> Instruction {
       isLazy ? .fork(done, again) : .fork(again, done)
     }

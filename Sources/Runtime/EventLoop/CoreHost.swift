@@ -47,8 +47,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
 
   /// Queues an event. The core is stepped once with all queued events at the end of this loop
   /// iteration.
-  @inlinable
-  public func enqueue(_ event: HostedCore.Event) {
+  @inlinable public func enqueue(_ event: HostedCore.Event) {
     loop.preconditionOnLoop()
     guard !isClosed else { return }
     events.append(event)
@@ -81,8 +80,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     timer = nil
   }
 
-  @inlinable
-  func stepCore() {
+  @inlinable func stepCore() {
     isStepScheduled = false
     guard !events.isEmpty, let perform else {
       return precondition(events.isEmpty, "nobody carries out what the core decides")

@@ -52,9 +52,7 @@ struct DiskDirectory: ~Copyable {
   }
 
   func list(_ directory: FilePath?) throws(DiskError) -> [String] {
-    do {
-      return try Files.list(directory?.text ?? ".", in: root)
-    } catch .notFound {
+    do { return try Files.list(directory?.text ?? ".", in: root) } catch .notFound {
       return []
     } catch {
       throw DiskDirectory.diskError(error, directory ?? ".")
@@ -83,11 +81,7 @@ struct DiskDirectory: ~Copyable {
     var partial = ""
     for part in path.text.split(byte: "/") {
       partial += partial.isEmpty ? String(part) : "/" + part
-      do {
-        try Files.makeDirectory(partial, in: root)
-      } catch .exists {
-        continue
-      } catch {
+      do { try Files.makeDirectory(partial, in: root) } catch .exists { continue } catch {
         throw DiskDirectory.diskError(error, path)
       }
     }

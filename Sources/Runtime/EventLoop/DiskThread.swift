@@ -120,9 +120,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
     _ body: (inout DiskDirectory) throws(DiskError) -> Value
   ) throws(DiskError) -> Value {
     let result: Result<Value, DiskError> = directory.withLock { directory in
-      do throws(DiskError) {
-        return .success(try body(&directory))
-      } catch {
+      do throws(DiskError) { return .success(try body(&directory)) } catch {
         return .failure(error)
       }
     }

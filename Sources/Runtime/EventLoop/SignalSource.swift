@@ -23,9 +23,7 @@ public final class SignalSource: EventSource {
   }
 
   public func handleReadiness(_ readiness: Epoll.Readiness) {
-    do {
-      while let signal = try descriptor.readSignal() { handler(signal) }
-    } catch {
+    do { while let signal = try descriptor.readSignal() { handler(signal) } } catch {
       preconditionFailure("signalfd: \(error)")
     }
   }

@@ -366,9 +366,7 @@ public class Channel {
   }
 
   private static func advanceHandshake(_ session: TLSSession) -> Result<Bool, TLSError> {
-    do throws(TLSError) {
-      return .success(try session.advanceHandshake())
-    } catch {
+    do throws(TLSError) { return .success(try session.advanceHandshake()) } catch {
       return .failure(error)
     }
   }

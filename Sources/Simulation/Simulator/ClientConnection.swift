@@ -135,8 +135,7 @@ extension SimulationWorld {
     }
     let arrival = max(
       max(queue.now, connections[connection].stalledUntil)
-        + .microseconds(50 + random.randomBelow(500)),
-      connections[connection].lastArrival)
+        + .microseconds(50 + random.randomBelow(500)), connections[connection].lastArrival)
     connections[connection].lastArrival = arrival
     queue.schedule(.reply(connection: connection, reply), at: arrival)
   }

@@ -150,8 +150,7 @@ final class SimulatedDisk: Disk {
       if let directory = directories[name] {
         inodes =
           (directory.current.sorted { $0.key < $1.key }
-          + directory.durable.sorted { $0.key < $1.key })
-          .map(\.value)
+          + directory.durable.sorted { $0.key < $1.key }).map(\.value)
       }
       // An inode may be listed twice. After its first crash it is clean and does not change again.
       for inode in inodes { inode.crash(&random) }

@@ -92,8 +92,7 @@ extension SimulationWorld {
   }
 
   /// Performs one call that must succeed.
-  @discardableResult
-  func call(_ request: SimulatedRequest, at host: Int) -> SimulatedResponse? {
+  @discardableResult func call(_ request: SimulatedRequest, at host: Int) -> SimulatedResponse? {
     guard violations.isEmpty else { return nil }
     users[0].client?.stop()
     users[0].client = makeClient(of: 0, using: [host], within: .seconds(15))

@@ -158,9 +158,7 @@ public struct Informer: Sendable {
     return request
   }
 
-  public mutating func handle(
-    _ result: StoreResult, now: Instant, random: inout PRNG
-  ) -> Action {
+  public mutating func handle(_ result: StoreResult, now: Instant, random: inout PRNG) -> Action {
     // Ignore the result of an abandoned list.
     guard case .listing(let listing) = phase else { return .changed([]) }
     switch result {
@@ -192,9 +190,7 @@ public struct Informer: Sendable {
   }
 
   /// Backs off with jitter, so that informers that failed together do not retry together.
-  private mutating func backOff(
-    _ reason: EtcdStatus?, now: Instant, random: inout PRNG
-  ) -> Action {
+  private mutating func backOff(_ reason: EtcdStatus?, now: Instant, random: inout PRNG) -> Action {
     failures += 1
     (isProgressRequested, nextProgressRequestAt) = (false, nil)
     phase = .backingOff(until: now + backoff.delay(afterFailures: failures, random: &random))
@@ -238,9 +234,7 @@ public struct Informer: Sendable {
 
   /// Handles the events of complete revisions and returns the changes that were not reported
   /// before.
-  public mutating func handle(
-    events: [Event], upTo delivered: Int64, now: Instant
-  ) -> [Change] {
+  public mutating func handle(events: [Event], upTo delivered: Int64, now: Instant) -> [Change] {
     lastResponseAt = now
     // Reset here, not after a list, so that a watch that is rejected after every list still backs
     // off.

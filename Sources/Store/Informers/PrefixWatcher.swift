@@ -30,9 +30,7 @@ public struct PrefixWatcher: Sendable {
   /// Handles a store event, or only the passage of time if `event` is nil.
   public mutating func handle(
     _ event: StoreEvent?, now: Instant, sending send: (StoreEffect) -> Void
-  )
-    -> Update
-  {
+  ) -> Update {
     let next =
       switch event {
       case nil: informer.dueAction(now: now)

@@ -142,8 +142,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// observed. The key is not dequeued again before `pause` has passed.
   public mutating func finish(
     _ key: Key, _ outcome: Outcome, requirements: [RequiredRevision], pause: Duration = .zero,
-    now: Instant,
-    random: inout PRNG
+    now: Instant, random: inout PRNG
   ) {
     guard var entry = entries[key], entry.state == .planning else {
       preconditionFailure("a finished key was taken")

@@ -63,9 +63,7 @@ extension KeySpace {
   }
 
   /// Checks a privilege that is not tied to a key.
-  public func authorize(
-    _ level: PrivilegeLevel, _ identity: ClientIdentity?
-  ) throws(KVError) {
+  public func authorize(_ level: PrivilegeLevel, _ identity: ClientIdentity?) throws(KVError) {
     guard let permissions = try permissions(identity) else { return }
     switch level {
     case .authenticated: return

@@ -98,9 +98,7 @@ final class ReconcilerProcess {
         notReadyReasons: { [host] in host.core.status.notReadyReason.map { [$0] } ?? [] })
     }
     do throws(Errno) {
-      do throws(Errno) {
-        return try openHealthPort(on: port)
-      } catch {
+      do throws(Errno) { return try openHealthPort(on: port) } catch {
         guard error == .addressInUse, options.fallsBackToFreePort else { throw error }
         return try openHealthPort(on: 0)
       }

@@ -53,8 +53,7 @@ extension Store {
         return try await firstResult(of: { try await body(lock) }) {
           try await self.performRequest { _ in try await candidate.awaitLoss(of: held) }
         }.get()
-      },
-      while: { try await self.performRequest { _ in try await candidate.keepLeaseAlive() } })
+      }, while: { try await self.performRequest { _ in try await candidate.keepLeaseAlive() } })
     // A new task does not inherit cancellation. If the request fails, the lease expires instead.
     await Task { try? await revoke(lease) }.value
     return try result.get()

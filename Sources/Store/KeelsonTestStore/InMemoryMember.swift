@@ -93,8 +93,7 @@ private final class InMemoryMember: MemberConnection {
   }
 
   /// Applies a batch of commands. An empty batch only expires leases.
-  @discardableResult
-  private func apply(_ commands: [KVCommand]) -> AppliedOutcomes {
+  @discardableResult private func apply(_ commands: [KVCommand]) -> AppliedOutcomes {
     var outcomes = AppliedOutcomes()
     let batch = CommandBatch(
       clusterMilliseconds: milliseconds, wallTime: Machine.wallTime(), commands: commands)

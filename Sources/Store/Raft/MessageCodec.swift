@@ -159,9 +159,7 @@ public enum MessageCodec {
     case .snapshot:
       let last = try reader.readEntryID()
       guard let configuration = ClusterConfiguration(decoding: try reader.readLengthPrefixedBytes())
-      else {
-        throw .invalidConfiguration
-      }
+      else { throw .invalidConfiguration }
       return .snapshot(SnapshotMetadata(last: last, configuration: configuration))
     case .snapshotInstalled: return .snapshotInstalled(match: try reader.readIndex())
     case .timeoutNow: return .timeoutNow

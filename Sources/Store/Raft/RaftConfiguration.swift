@@ -26,8 +26,7 @@ public struct RaftConfiguration: Sendable {
   public init(
     id: NodeID, electionTicks: Int = 10, heartbeatTicks: Int = 1, seed: UInt64,
     appendBytesMax: Int = 1 << 20, inflightBytesMax: Int = 16 << 20,
-    uncommittedBytesMax: Int = 64 << 20, logTailBytesMax: Int = 4 << 20,
-    logCatchUpBytesMax: Int = 0
+    uncommittedBytesMax: Int = 64 << 20, logTailBytesMax: Int = 4 << 20, logCatchUpBytesMax: Int = 0
   ) {
     precondition(
       electionTicks > heartbeatTicks && heartbeatTicks > 0, "elections outlast heartbeats")

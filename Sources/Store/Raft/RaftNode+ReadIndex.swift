@@ -71,8 +71,7 @@ extension RaftNode {
       if voter == id { return LogIndex(leaderState.readRounds.newest) }
       return leaderState.progressIndex(of: voter).map {
         LogIndex(leaderState.progress[$0].readRound)
-      }
-        ?? .zero
+      } ?? .zero
     }
     var didConfirm = false
     while let oldest = leadership.readRounds.oldest, oldest <= confirmedRound.value,

@@ -74,8 +74,7 @@ final class ClientTaskDispatcher {
       cancel: { [self] in
         watches[id] = nil
         runner?.cancel(.cancelWatch(id))
-      },
-      setPaused: { [self] isPaused in runner?.setPaused(isPaused, id) })
+      }, setPaused: { [self] isPaused in runner?.setPaused(isPaused, id) })
   }
 
   // MARK: - Results

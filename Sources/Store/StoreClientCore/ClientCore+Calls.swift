@@ -161,9 +161,7 @@ extension ClientCore {
   private mutating func handleRenewal(_ stream: StreamID, _ id: StoreCallID, _ response: Bytes) {
     guard var call = calls[id] else { return }
     let ttl: Int64
-    do throws(ProtobufError) {
-      ttl = try LeaseKeepAliveResponse(decoding: response).ttl
-    } catch {
+    do throws(ProtobufError) { ttl = try LeaseKeepAliveResponse(decoding: response).ttl } catch {
       return finishCall(id, call, .failure(.malformedResponse(error)))
     }
     guard ttl > 0 else { return finishCall(id, call, .failure(.leaseExpired)) }

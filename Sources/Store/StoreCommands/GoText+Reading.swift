@@ -55,9 +55,8 @@ extension GoStringFormatting {
     return Array(String(Character(scalar)).utf8)
   }
 
-  private static func consumeNumber(
-    from text: inout Substring, digits: Int, radix: Int
-  ) -> UInt32? {
+  private static func consumeNumber(from text: inout Substring, digits: Int, radix: Int) -> UInt32?
+  {
     let front = text.prefix(digits)
     guard front.count == digits, front.allSatisfy({ $0.isHexDigit }),
       let number = UInt32(front, radix: radix)

@@ -114,9 +114,7 @@ extension CommandSession {
   fileprivate func callWrappingError<Response>(
     prefix: String, _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
-    do {
-      return try await withClient(body)
-    } catch {
+    do { return try await withClient(body) } catch {
       throw CommandFailure(error.code, "\(prefix) (\(error.message))", hint: error.hint)
     }
   }

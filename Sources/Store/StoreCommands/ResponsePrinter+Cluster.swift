@@ -110,9 +110,8 @@ extension ResponsePrinter {
     ]
   }
 
-  private func renderFields(
-    _ result: EndpointResponse<StatusResponse>, into out: inout ByteBuffer
-  ) {
+  private func renderFields(_ result: EndpointResponse<StatusResponse>, into out: inout ByteBuffer)
+  {
     let status = result.response
     renderHeader(status.header, into: &out)
     renderField("Version", GoStringFormatting.quoted(status.version), into: &out)

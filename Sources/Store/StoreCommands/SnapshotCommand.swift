@@ -65,9 +65,7 @@ extension StoreBackup {
     // The checksum is the last message, so a message is hashed only when another one follows.
     var last = Bytes()
     while let chunk = try await nextChunk() {
-      do {
-        try file.write(chunk)
-      } catch {
+      do { try file.write(chunk) } catch {
         throw CommandFailure(.io, "could not write \(name): \(error)")
       }
       digest.update(last)

@@ -53,8 +53,7 @@ struct WatchArguments: Hashable, Sendable {
 extension StoreCommand {
   static let watch = StoreCommand(
     "watch", operands: "[key or prefix] [range_end] [-- program arguments...]", takesProgram: true,
-    summary: "Watch keys or prefixes and print each change.",
-    flags: WatchArguments.declareFlags
+    summary: "Watch keys or prefixes and print each change.", flags: WatchArguments.declareFlags
   ) { (values, session) async throws(CommandFailure) in
     if session.printer.style.format == .table { throw session.printer.style.format.unsupported }
     let client = try session.makeClient()

@@ -83,9 +83,8 @@ extension ClientPort {
     guard let owner, let probe = probes.removeProbe(probeID) else { return }
     let stats = owner.stats
     let findings = HealthCheckInputs(
-      alarms: stats.alarms.map(\.alarm), hasLeader: stats.leader != nil,
-      isLearner: stats.isLearner, serializable: probe.serializable,
-      linearizable: stats.stall?.status ?? probe.linearizable)
+      alarms: stats.alarms.map(\.alarm), hasLeader: stats.leader != nil, isLearner: stats.isLearner,
+      serializable: probe.serializable, linearizable: stats.stall?.status ?? probe.linearizable)
     let response = probe.request.response(findings)
     let isHealthy = response.status == 200
     let status: HealthWatches.Status = isHealthy ? .serving : .notServing

@@ -200,8 +200,7 @@ final class StoreMetrics: Sendable {
     failedCalls.withLock { calls in
       let key = UInt64(method.rawValue) << 32 | UInt64(code)
       let existing = calls[key]
-      let counter =
-        existing ?? StoreMetrics.handledCallsCounter(method, code: code, in: registry)
+      let counter = existing ?? StoreMetrics.handledCallsCounter(method, code: code, in: registry)
       if existing == nil { calls[key] = counter }
       counter.increment()
     }

@@ -73,8 +73,7 @@ final class StoreServer: PeerTransportDelegate {
 
   init(
     _ configuration: StoreConfiguration, _ clusterIdentity: ClusterIdentity,
-    member: consuming StoreMember,
-    dependencies: Dependencies, loop: EventLoop
+    member: consuming StoreMember, dependencies: Dependencies, loop: EventLoop
   ) {
     self.configuration = configuration
     self.clusterIdentity = clusterIdentity
@@ -246,9 +245,7 @@ final class StoreServer: PeerTransportDelegate {
       logger.info("cluster membership changed", ["members": members.joined(separator: ",")])
     }
     clusterIdentity.memberList = newPeers.memberList
-    do throws(Errno) {
-      try clusterIdentity.write(in: configuration.dataDirectory)
-    } catch {
+    do throws(Errno) { try clusterIdentity.write(in: configuration.dataDirectory) } catch {
       logger.warn(
         "failed to save the member list; some peers may be unreachable after a restart",
         ["error": error])

@@ -155,9 +155,7 @@ enum PeerFrame: Equatable {
       guard body.isEmpty else { throw .malformed }
       self = kind == .bootstrapCheck ? .bootstrapCheck : .removed
     case .memberList:
-      do throws(ProtobufError) {
-        self = .memberList(try MemberList(decoding: body))
-      } catch {
+      do throws(ProtobufError) { self = .memberList(try MemberList(decoding: body)) } catch {
         throw .malformed
       }
     case .bootstrapCheckResponse:
@@ -166,9 +164,7 @@ enum PeerFrame: Equatable {
     case .watermarks, .ping, .pong, .damaged, .hashRequest, .hashResponse:
       self = try Self.decodeFixedSize(kind, body)
     case .fetch, .chunk, .snapshotExpired:
-      do throws(ByteReaderError) {
-        self = try Self.decodeSnapshotFrame(kind, body)
-      } catch {
+      do throws(ByteReaderError) { self = try Self.decodeSnapshotFrame(kind, body) } catch {
         throw .malformed
       }
     }

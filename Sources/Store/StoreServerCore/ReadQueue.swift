@@ -136,9 +136,7 @@ struct ReadQueue {
   /// Returns the next read that can be served at the applied `index`.
   mutating func next(applied index: LogIndex) -> WaitingRead? {
     if serving.isEmpty, ready.isEmpty { dequeueRound(applied: index) }
-    guard let read = serving.isEmpty ? ready.popFirst() : serving.removeLast() else {
-      return nil
-    }
+    guard let read = serving.isEmpty ? ready.popFirst() : serving.removeLast() else { return nil }
     count -= 1
     return read
   }

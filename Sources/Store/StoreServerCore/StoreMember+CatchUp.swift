@@ -21,9 +21,7 @@ extension StoreMember {
     retryWritesAwaitingFormatCheck()
     for read in catchUp.takeReads() { reads.addSerializable(read) }
     while let watch = catchUp.takeNextWatch() {
-      do throws(KVError) {
-        try handleWatch(watch.origin, watch.identity, watch.body)
-      } catch {
+      do throws(KVError) { try handleWatch(watch.origin, watch.identity, watch.body) } catch {
         endWatches(watch.origin, error.status)
       }
     }

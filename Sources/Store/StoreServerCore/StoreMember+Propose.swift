@@ -58,13 +58,10 @@ extension StoreMember {
     let batch = CommandBatch(
       clusterMilliseconds: milliseconds, wallTime: now.wall,
       commands: suspendingAlarmForReservedSpace(commands))
-    var buffer = ByteBuffer(
-      capacity: commands.reduce(32) { $0 + ProposalQueue.estimatedSize($1) })
+    var buffer = ByteBuffer(capacity: commands.reduce(32) { $0 + ProposalQueue.estimatedSize($1) })
     batch.encode(into: &buffer)
     var raftEffects: [RaftEffect] = []
-    do throws(ProposalError) {
-      _ = try raft.propose(buffer.take(), into: &raftEffects)
-    } catch {
+    do throws(ProposalError) { _ = try raft.propose(buffer.take(), into: &raftEffects) } catch {
       switch error {
       // Too much is uncommitted, or leadership is changing, so the commands stay queued.
       case .tooManyUncommittedBytes, .transferring, .configurationPending, .notLeader: return false

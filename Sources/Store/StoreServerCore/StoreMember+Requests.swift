@@ -56,9 +56,7 @@ extension StoreMember {
       rejectRequest(origin, method, .tooManyRequests)
       return
     }
-    do throws(KVError) {
-      try dispatchRequest(origin, method, identity, body)
-    } catch {
+    do throws(KVError) { try dispatchRequest(origin, method, identity, body) } catch {
       rejectRequest(origin, method, error.status)
     }
   }

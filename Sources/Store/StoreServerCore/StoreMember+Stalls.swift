@@ -7,8 +7,7 @@ extension StoreMember {
     let needsEntry = stalls.tick(
       StallDetector.Observation(
         diskRequest: output.oldestSubmission, commitIndex: raft.commitIndex,
-        lastIndex: raft.lastIndex,
-        hasLeader: raft.leader != nil, isLeader: raft.role == .leader))
+        lastIndex: raft.lastIndex, hasLeader: raft.leader != nil, isLeader: raft.role == .leader))
     if needsEntry { _ = proposeBatch([]) }
     if stalls.stall != before {
       output.report(.stallChanged(stalls.stall))

@@ -56,9 +56,7 @@ extension StoreMember {
   }
 
   /// Lets the key space append watch responses directly to the reply buffer, without a copy.
-  private mutating func withWatchOutput(
-    _ body: (inout StoreMember, inout WatchOutput) -> Void
-  ) {
+  private mutating func withWatchOutput(_ body: (inout StoreMember, inout WatchOutput) -> Void) {
     var responses = WatchOutput()
     swap(&responses.buffer, &output.reply.buffer)
     body(&self, &responses)

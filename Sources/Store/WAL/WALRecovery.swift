@@ -25,9 +25,8 @@ extension WriteAheadLog {
       directory: configuration.directory, checkpoint: checkpoint, durableFloor: durableFloor)
     try reader.readAllSegments(disk)
     var log = WriteAheadLog(
-      configuration: configuration, salt: reader.salt, segments: reader.segments,
-      end: reader.end, chain: reader.chain, hardState: reader.replay.hardState,
-      last: reader.replay.last)
+      configuration: configuration, salt: reader.salt, segments: reader.segments, end: reader.end,
+      chain: reader.chain, hardState: reader.replay.hardState, last: reader.replay.last)
     let entries = reader.replay.replayedEntries()
     if reader.replay.needsReset { log.reset(to: checkpoint) }
     let operations = try log.flush()

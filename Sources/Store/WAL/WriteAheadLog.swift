@@ -131,12 +131,9 @@ public struct WriteAheadLog: Sendable {
     return (
       log,
       [
-        .makeDirectory(configuration.directory),
-        .create(file, size: configuration.segmentBytes),
-        .write(file, offset: 0, buffer.take()),
-        .sync(file),
-        .syncDirectory(configuration.directory),
-        .syncDirectory(configuration.directory.directory),
+        .makeDirectory(configuration.directory), .create(file, size: configuration.segmentBytes),
+        .write(file, offset: 0, buffer.take()), .sync(file),
+        .syncDirectory(configuration.directory), .syncDirectory(configuration.directory.directory),
       ]
     )
   }
@@ -345,8 +342,7 @@ public struct WriteAheadLog: Sendable {
     let temporaryFile = WALSegment.spareFilePath(nextSpareNumber, in: configuration.directory)
     return [
       .create(temporaryFile, size: segment.bytes),
-      .write(temporaryFile, offset: 0, Bytes(joining: chunks)),
-      .sync(temporaryFile),
+      .write(temporaryFile, offset: 0, Bytes(joining: chunks)), .sync(temporaryFile),
       .rename(
         temporaryFile,
         to: WALSegment.segmentFilePath(segment.generation, in: configuration.directory)),

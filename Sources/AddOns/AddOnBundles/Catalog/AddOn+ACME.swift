@@ -22,8 +22,7 @@ extension AddOn {
         help: "CA certificates that verify a private ACME server",
         format: AddOnSetting.ValueFormat(description: "an absolute path") {
           $0.hasPrefix(bytes: "/")
-        }
-        .alsoAccepting("none")),
+        }.alsoAccepting("none")),
     ]
   ) { context in
     let account = ACMENames.account

@@ -36,8 +36,7 @@ private struct MarathonBundle: OpenAPISchemaBuilding {
       objects: objects.flatMap(\.self),
       process: AddOnProcess(
         arguments: ["marathon-server", "--image", context["image"]] + server.arguments,
-        healthURL: server.url + "/ping"),
-      serverNames: server.serverNames,
+        healthURL: server.url + "/ping"), serverNames: server.serverNames,
       hints: [
         "Get a token:   TOKEN=$(kubectl -n \(namespace) create token operator)",
         "Call the API:  curl --cacert \(server.caFile) -u :$TOKEN \(server.url)/v2/apps",

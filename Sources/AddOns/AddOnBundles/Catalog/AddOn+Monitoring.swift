@@ -66,8 +66,7 @@ private struct MonitoringBundle {
         arguments: arguments, healthPath: proxyPath + "/-/ready", needsStoreCertificate: true),
       hints: [
         "Query from this host:  curl \(login)'127.0.0.1:\(context.port)/api/v1/query?query=up'",
-        inClusterHint,
-        "Scrape your own pods:  keelson help monitoring",
+        inClusterHint, "Scrape your own pods:  keelson help monitoring",
         "Set up alerts:         keelson help alerts",
       ].compactMap(\.self))
   }
@@ -173,8 +172,7 @@ private struct MonitoringBundle {
       watchRule("", ["nodes", "namespaces", "pods", "services"]),
       // A PodMonitor or ServiceMonitor in any namespace may reference credentials. The process
       // requests only the referenced objects.
-      watchRule("", ["secrets", "configmaps"]),
-      watchRule("discovery.k8s.io", ["endpointslices"]),
+      watchRule("", ["secrets", "configmaps"]), watchRule("discovery.k8s.io", ["endpointslices"]),
       watchRule("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"]),
       watchRule("", ["resourcequotas", "persistentvolumeclaims", "persistentvolumes"]),
       watchRule("autoscaling", ["horizontalpodautoscalers"]),

@@ -35,8 +35,7 @@ private struct OffersBundle {
       objects: namespaces + priorityClasses + server.objects + rbacObjects + account,
       process: AddOnProcess(
         arguments: ["offers", "--image=\(context["image"])"] + server.arguments,
-        healthURL: server.url + "/health"),
-      serverNames: server.serverNames,
+        healthURL: server.url + "/health"), serverNames: server.serverNames,
       hints: [
         "The master:   \(server.url)", "Its CA:       \(server.caFile)",
         "Get a token:  kubectl -n \(taskNamespace) create token framework --duration=720h",

@@ -10,8 +10,7 @@ extension AddOn {
       AddOnSetting(
         name: "mirror", defaultValue: "none",
         help: "URL of a Docker Hub mirror from which builds pull images",
-        format: .mirror.alsoAccepting("none")
-      )
+        format: .mirror.alsoAccepting("none"))
     ],
     packedPrograms: [
       PackagedHostProgram(name: "busybox", package: "busybox-static"),

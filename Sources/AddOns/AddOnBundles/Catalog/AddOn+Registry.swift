@@ -52,8 +52,7 @@ private struct RegistryBundle {
       objects: [
         ObjectAddress("v1", "Namespace", name: namespace).makeObject(), secret, service, claim,
         deployment,
-      ],
-      serverNames: names,
+      ], serverNames: names,
       service: (registryObjectAddress("v1", "Service"), Int(RegistryServerRole.reader.port)),
       files: ["auth.json": credentials],
       hints: [

@@ -31,9 +31,8 @@ private enum RolloutBundleParts: OpenAPISchemaBuilding {
     let spec = objectSchema([
       "replicas": ["type": "integer", "minimum": 0, "default": 1], "selector": openObjectSchema(),
       "template": openObjectSchema(), "strategy": openObjectSchema(),
-      "workloadRef": openObjectSchema(),
-      "paused": boolean, "minReadySeconds": integer, "revisionHistoryLimit": integer,
-      "progressDeadlineSeconds": integer,
+      "workloadRef": openObjectSchema(), "paused": boolean, "minReadySeconds": integer,
+      "revisionHistoryLimit": integer, "progressDeadlineSeconds": integer,
     ])
     return CustomKind(
       kind: "Rollout", shortNames: ["ro"], spec: spec, status: openObjectSchema(),

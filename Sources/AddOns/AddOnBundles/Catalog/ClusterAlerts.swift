@@ -8,8 +8,7 @@ enum ClusterAlerts {
   static func prometheusRule(in namespace: String) -> JSONValue {
     ObjectAddress(
       "monitoring.coreos.com/v1", "PrometheusRule", namespace: namespace, name: "keelson"
-    )
-    .makeObject(["spec": ["groups": [["name": "cluster", "rules": .array(rules)]]]])
+    ).makeObject(["spec": ["groups": [["name": "cluster", "rules": .array(rules)]]]])
   }
 
   private static let rules = [

@@ -26,8 +26,7 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     return [
       customResourceDefinition("GatewayClass", ["gc"], classSpec, classColumns).merging([
         "spec": ["scope": "Cluster"]
-      ]),
-      customResourceDefinition("Gateway", ["gtw"], gateway, gatewayColumns),
+      ]), customResourceDefinition("Gateway", ["gtw"], gateway, gatewayColumns),
       customResourceDefinition("HTTPRoute", [], routeSchema(httpMatch), routeColumns),
       customResourceDefinition("GRPCRoute", [], routeSchema(grpcMatch), routeColumns),
       customResourceDefinition("ReferenceGrant", ["refgrant"], grant, []),
@@ -40,8 +39,7 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     let age: JSONValue = ["name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"]
     let definition = CustomKind(
       group: GatewayAPI.group, kind: kind, shortNames: shortNames, categories: ["gateway-api"],
-      spec: spec,
-      status: columns.isEmpty ? .none : .some(openObjectSchema()),
+      spec: spec, status: columns.isEmpty ? .none : .some(openObjectSchema()),
       extraFields: ["additionalPrinterColumns": .array(columns + [age])]
     ).definition
     // Use the same storage versions as upstream, so that the upstream definitions can replace
@@ -118,10 +116,9 @@ enum GatewayKinds: OpenAPISchemaBuilding {
     return objectSchema(
       [
         "gatewayClassName": name, "listeners": listeners,
-        "addresses": listSchema(of: openObjectSchema()),
-        "infrastructure": openObjectSchema(), "tls": openObjectSchema(),
-      ],
-      required: ["gatewayClassName", "listeners"])
+        "addresses": listSchema(of: openObjectSchema()), "infrastructure": openObjectSchema(),
+        "tls": openObjectSchema(),
+      ], required: ["gatewayClassName", "listeners"])
   }
 
   private static func routeSchema(_ match: JSONValue) -> JSONValue {
@@ -132,8 +129,7 @@ enum GatewayKinds: OpenAPISchemaBuilding {
       "name": name, "matches": listSchema(match, upTo: 64), "filters": listSchema(filter, upTo: 16),
       "backendRefs": listSchema(backend, upTo: 16),
       "timeouts": objectSchema(["request": duration, "backendRequest": duration]),
-      "retry": openObjectSchema(),
-      "sessionPersistence": openObjectSchema(),
+      "retry": openObjectSchema(), "sessionPersistence": openObjectSchema(),
     ])
     let parent = referenceSchema(
       "Gateway", group: GatewayAPI.group, ["sectionName": name, "port": port])
@@ -173,8 +169,7 @@ enum GatewayKinds: OpenAPISchemaBuilding {
       ["type": name, "replaceFullPath": value, "replacePrefixMatch": value], required: ["type"])
     let redirect = objectSchema([
       "scheme": text.merging(["enum": ["http", "https"]]), "hostname": hostname, "port": port,
-      "path": path,
-      "statusCode": enumSchema(302, 301, 303, 307, 308).merging(integer),
+      "path": path, "statusCode": enumSchema(302, 301, 303, 307, 308).merging(integer),
     ])
     return openObjectSchema(
       [

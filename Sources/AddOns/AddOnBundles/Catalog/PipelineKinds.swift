@@ -36,16 +36,13 @@ enum PipelineKinds: OpenAPISchemaBuilding {
 
   private static let build = objectSchema([
     "context": text, "dockerfile": text, "target": text, "args": mapSchema(of: text),
-    "secretName": text,
-    "noCache": boolean,
-    "resources": openObjectSchema(),
+    "secretName": text, "noCache": boolean, "resources": openObjectSchema(),
   ])
 
   private static let test = objectSchema(
     [
       "name": nameSchema(length: 15), "command": listSchema(of: text).merging(["minItems": 1]),
-      "image": text,
-      "env": listSchema(of: openObjectSchema()), "resources": openObjectSchema(),
+      "image": text, "env": listSchema(of: openObjectSchema()), "resources": openObjectSchema(),
       "servePort": integerSchema(1...65_535),
     ], required: ["name", "command"])
 

@@ -26,8 +26,7 @@ public final class ImageBuilder {
 
   public init(_ spec: BuildSpec, directory: String, report: @escaping (String) -> Void) throws {
     let path =
-      spec.dockerfile.hasPrefix(bytes: "/")
-      ? spec.dockerfile : "\(directory)/\(spec.dockerfile)"
+      spec.dockerfile.hasPrefix(bytes: "/") ? spec.dockerfile : "\(directory)/\(spec.dockerfile)"
     guard Files.exists(path) else {
       throw BuildFailure("there is no \(spec.dockerfile) in \(directory)")
     }

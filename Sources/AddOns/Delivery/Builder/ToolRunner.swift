@@ -24,9 +24,7 @@ enum ToolRunner {
   private static func run(_ command: [String], output: Int32) throws {
     guard
       let path = Process.findExecutable(command[0], path: Machine.environmentValue("PATH") ?? "")
-    else {
-      throw BuildFailure("the toolbox does not contain \(command[0])")
-    }
+    else { throw BuildFailure("the toolbox does not contain \(command[0])") }
     var program = ProcessSpecification(path, Array(command.dropFirst()))
     program.descriptors = [nil, output, 1]
     let code = try Process.spawn(program).wait().shellCode

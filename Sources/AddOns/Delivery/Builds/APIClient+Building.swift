@@ -21,8 +21,7 @@ extension APIClient {
   /// The build may take up to an hour. The caller needs the permissions of the role `edit` in the
   /// namespace.
   public func buildImage(
-    _ spec: BuildSpec, from context: BuildContext, in namespace: String,
-    progress: (String) -> Void
+    _ spec: BuildSpec, from context: BuildContext, in namespace: String, progress: (String) -> Void
   ) async throws -> BuildResult {
     _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(spec.repository)")
     let job = try await startBuild(of: spec, in: namespace, progress: progress)

@@ -40,9 +40,7 @@ extension APIClient {
   }
 
   private func streamLog(_ path: String, to report: (String) -> Void) async {
-    do {
-      for try await line in streamLines(of: path) { report(line) }
-    } catch {
+    do { for try await line in streamLines(of: path) { report(line) } } catch {
       report("the log stream was interrupted: \(error)")
     }
   }

@@ -121,9 +121,7 @@ struct RegistryStorage {
   }
 
   private func children(of directory: String) throws(Errno) -> [String] {
-    do {
-      return try Files.list(directory).map { "\(directory)/\($0)" }
-    } catch .notFound {
+    do { return try Files.list(directory).map { "\(directory)/\($0)" } } catch .notFound {
       return []
     }
   }

@@ -80,8 +80,7 @@ extension StagePlan {
     }
     var common = BuildStep.CopyInstruction(
       source: .paths([]), destination: absolutePath(destination),
-      owner: try flagValue("chown", of: instruction),
-      mode: try flagValue("chmod", of: instruction),
+      owner: try flagValue("chown", of: instruction), mode: try flagValue("chmod", of: instruction),
       excludes: try flagValues("exclude", of: instruction),
       keepsParents: try flagValue("parents", of: instruction) == "true")
     let endsAtDirectory = ["", ".", ".."].contains(
@@ -107,9 +106,7 @@ extension StagePlan {
         continue
       }
       guard source.hasPrefix(bytes: "http"), !source.prefix(while: { $0 != "#" }).hasSuffix(".git")
-      else {
-        throw instruction.makeError("a Git repository is not supported; use RUN git clone")
-      }
+      else { throw instruction.makeError("a Git repository is not supported; use RUN git clone") }
       (common.source, common.unpacks) = (
         .url(source, checksum: try flagValue("checksum", of: instruction)), unpack == "true"
       )

@@ -215,8 +215,7 @@ public struct StagePlan: Sendable {
     "/"
       + BuildContextPath.normalizedComponents(
         of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)"
-      ).joined(
-        separator: "/")
+      ).joined(separator: "/")
   }
 }
 

@@ -55,8 +55,7 @@ public struct PipelineController: Controller, Sendable {
     }
     let published = cache.object(of: .toolboxes, named: BuildToolsImage.address.name)
     guard case .key(.object(let objectKey)) = key, let stored = cache.view[objectKey],
-      !stored.meta.isBeingDeleted,
-      let toolbox = published.flatMap(BuildToolsImage.init)
+      !stored.meta.isBeingDeleted, let toolbox = published.flatMap(BuildToolsImage.init)
     else { return step }
     let object = JSONValue.object(stored.json)
     if objectKey.kind == Pipeline.collection.storeKind {

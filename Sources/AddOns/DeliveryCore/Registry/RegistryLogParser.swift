@@ -58,9 +58,7 @@ public struct RegistryLogParser: Sendable {
     for part in parts.dropLast() {
       let line = Bytes(unfinishedLine + part)
       unfinishedLine = []
-      do {
-        handle(try JSONValue(parsing: line), at: now, into: &effects)
-      } catch {
+      do { handle(try JSONValue(parsing: line), at: now, into: &effects) } catch {
         effects.append(.log(line.text))
       }
     }

@@ -56,9 +56,7 @@ extension ProjectClient {
 
   private func buildImage(
     from build: ComposeBuildSettings, for service: Service, _ options: BuildOptions
-  ) async throws
-    -> String
-  {
+  ) async throws -> String {
     var spec = BuildSpec(repository: KubernetesNames.dnsLabel(service.original ?? service.name))
     spec.dockerfile = build.dockerfile
     spec.arguments = build.arguments.merging(options.arguments) { $1 }

@@ -43,9 +43,7 @@ extension ProjectClient {
         guard
           let report = try await inspectImage(
             users[0], with: images.inspectionPod(for: users[0], pulls: true))
-        else {
-          throw users[0].field.error("cannot pull the image")
-        }
+        else { throw users[0].field.error("cannot pull the image") }
         for workload in inventory.workloads
         where users.contains(where: { $0.objectName == workload.address.name }) {
           if let write = workload.markOutdatedWrite(pulled: report.id) {

@@ -80,8 +80,7 @@ public struct ProjectClient: Sendable {
     let desired = translation.namespaceObject
     if let found = try await client.get(namespace.path), found.object != nil {
       guard found.label(ComposeMetadata.project) == name,
-        found.label(ComposeMetadata.sharing) == nil,
-        desired.label(ComposeMetadata.sharing) != nil
+        found.label(ComposeMetadata.sharing) == nil, desired.label(ComposeMetadata.sharing) != nil
       else { return }
     }
     try await apply(desired)

@@ -42,10 +42,7 @@ extension SwarmSession {
 
   private func watchConvergence(
     _ spec: SwarmServiceSpec, for limit: Duration, stopsAtFailure: Bool, isQuiet: Bool
-  )
-    async throws
-    -> ServiceConvergence.Outcome
-  {
+  ) async throws -> ServiceConvergence.Outcome {
     var printed: Set<String> = []
     for try await lists in client.watchSnapshots(
       of: [spec.workload.watchPath, podListPath(of: spec)], for: limit)

@@ -51,8 +51,7 @@ public struct SwarmSession: Sendable {
   public func files(_ kind: SwarmSecretOrConfig.Kind) async throws -> [SwarmSecretOrConfig] {
     try await list(
       "v1", kind.objectKind, in: SwarmMetadata.defaultNamespace, labelled: SwarmMetadata.original
-    )
-    .map { SwarmSecretOrConfig(kind, object: $0) }
+    ).map { SwarmSecretOrConfig(kind, object: $0) }
   }
 
   func fetchState() async throws -> SwarmState {

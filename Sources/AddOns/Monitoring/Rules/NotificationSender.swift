@@ -178,9 +178,7 @@ final class NotificationSender {
   private static func makeTLSContext(of target: NotificationTarget, for message: Message)
     -> TargetTLSContext?
   {
-    do {
-      return try TargetTLSContext(target.tls)
-    } catch {
+    do { return try TargetTLSContext(target.tls) } catch {
       message.completion(.failure(reason: "invalid TLS configuration: \(error)"))
       return nil
     }

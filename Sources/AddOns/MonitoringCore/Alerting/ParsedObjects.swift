@@ -11,9 +11,7 @@ struct ParsedObjects<Value> {
 
   mutating func update(
     _ objects: [JSONValue], by parse: (JSONValue, inout [JSONFieldError]) -> Value
-  )
-    -> (changed: [Value], complaints: [AlertingWarning])
-  {
+  ) -> (changed: [Value], complaints: [AlertingWarning]) {
     let before = entries
     var (changed, warnings) = ([Value](), [AlertingWarning]())
     entries = [:]

@@ -58,9 +58,7 @@ public struct NotificationTarget: Sendable {
     }
   }
 
-  public static func search(
-    _ integration: ReceiverIntegration, among objects: ClusterObjects
-  )
+  public static func search(_ integration: ReceiverIntegration, among objects: ClusterObjects)
     -> TargetSearchResult
   {
     let (entry, namespace) = (integration.configuration, integration.origin.namespace)
@@ -101,9 +99,7 @@ public struct NotificationTarget: Sendable {
 
   private static func makeSMTPSession(
     _ email: EmailMessage, _ entry: JSONValue, _ credentials: EndpointCredentials
-  )
-    throws(DiscoveryError) -> SMTPSession
-  {
+  ) throws(DiscoveryError) -> SMTPSession {
     let (username, password) = (entry.stringAtPath("authUsername"), try credentials.password())
     let encryption: SMTPSession.Encryption =
       email.server.port == 465 ? .implicit : entry["requireTLS"] == false ? .none : .startTLS

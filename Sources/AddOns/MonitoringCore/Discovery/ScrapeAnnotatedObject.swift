@@ -56,8 +56,7 @@ struct ScrapeAnnotatedObject {
       self["interval"], of: Self.prefix + "interval", in: ScrapeSettings.intervals)
     var template = TargetTemplate(
       pool: job, settings: ScrapeSettings(interval: interval ?? defaultInterval),
-      scheme: self["scheme"],
-      path: self["path"])
+      scheme: self["scheme"], path: self["path"])
     template.settings.honorsLabels = true
     template.settings.enforcedLabels = isTrusted ? [] : ["job", "namespace"]
     let start = Self.prefix + "param_"
@@ -80,8 +79,7 @@ struct ScrapeAnnotatedObject {
       return each
     }
     let named = all.filter {
-      !$0.port.isEmpty
-        && ["", $0.servicePortName, $0.containerPort.name].contains(requestedPort)
+      !$0.port.isEmpty && ["", $0.servicePortName, $0.containerPort.name].contains(requestedPort)
     }
     guard all.isEmpty || !named.isEmpty else {
       throw DiscoveryError(

@@ -65,8 +65,7 @@ struct TargetTemplate {
     throws(DiscoveryError)
   {
     let status = candidate.podStatus
-    guard let address = IPAddress(host), [candidate.address, status.hostIP].contains(host)
-    else {
+    guard let address = IPAddress(host), [candidate.address, status.hostIP].contains(host) else {
       throw DiscoveryError(
         "the host in the __address__ label is \(host); it must be the IP address "
           + "of the endpoint or of its node")

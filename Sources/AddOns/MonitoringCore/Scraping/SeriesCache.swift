@@ -33,8 +33,7 @@ struct SeriesCache {
   /// Returns the index of a series' entry, or nil if the series is dropped. The index is valid
   /// until `endScrape`.
   mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget)
-    throws(ExpositionSyntaxError)
-    -> Int?
+    throws(ExpositionSyntaxError) -> Int?
   {
     var entryIndex = lastIndex.map { entries[$0].successor } ?? 0
     if entryIndex >= entries.count || entries[entryIndex].text != text {

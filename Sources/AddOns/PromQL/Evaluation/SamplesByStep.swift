@@ -52,8 +52,7 @@ extension Evaluator {
   /// Groups the samples by step, and counts the steps against the query's work limit, because they
   /// may far outnumber the samples.
   func samplesByStep(of members: [TimeSeries], at steps: EvaluationSteps)
-    throws(QueryEvaluationError)
-    -> SamplesByStep
+    throws(QueryEvaluationError) -> SamplesByStep
   {
     let columns = SamplesByStep(members, at: steps)
     try chargeWork(columns.occupied.count * Cost.storedSample)

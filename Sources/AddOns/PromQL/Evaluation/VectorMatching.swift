@@ -58,9 +58,7 @@ struct VectorMatching {
   /// result series whenever the matching series changes, because labels may be copied from it.
   private func joinSeries(
     _ series: TimeSeries, with partners: [TimeSeries], _ columns: SamplesByStep
-  ) throws
-    -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     var runs: [TimeSeries] = []
     var lastPartner: Int?
     for sample in series.samples {

@@ -41,9 +41,7 @@ extension Evaluator {
   /// Series whose label `le` is not a number are ignored.
   func histogramQuantile(
     _ fraction: QueryExpression, of vector: QueryExpression, at steps: EvaluationSteps
-  ) throws
-    -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     let fractions = try scalars(of: fraction, at: steps)
     let groups = try series(of: vector, at: steps).grouped(by: Grouping.allBut(["le"]).filter)
     return try groups.map { key, members in

@@ -25,9 +25,7 @@ extension Evaluator {
 
   private func evaluateValueFunction(
     _ arguments: [QueryExpression], at steps: EvaluationSteps, by value: Function.OfValue
-  ) throws
-    -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     // A date function without a vector argument uses the evaluation time.
     let vector =
       try arguments.first { $0.type == .vector }.map { try series(of: $0, at: steps) }

@@ -3,13 +3,10 @@ import Base
 /// The functions that operate on one sample at a time.
 extension Function {
   static let ofNumbers: [String: Function] = [
-    "abs": mathFunction { $0.magnitude },
-    "ceil": mathFunction { $0.rounded(.up) },
+    "abs": mathFunction { $0.magnitude }, "ceil": mathFunction { $0.rounded(.up) },
     "floor": mathFunction { $0.rounded(.down) },
-    "sgn": mathFunction { $0 < 0 ? -1 : $0 > 0 ? 1 : $0 },
-    "sqrt": mathFunction { $0.squareRoot() },
-    "deg": mathFunction { $0 * 180 / Double.pi },
-    "rad": mathFunction { $0 * Double.pi / 180 },
+    "sgn": mathFunction { $0 < 0 ? -1 : $0 > 0 ? 1 : $0 }, "sqrt": mathFunction { $0.squareRoot() },
+    "deg": mathFunction { $0 * 180 / Double.pi }, "rad": mathFunction { $0 * Double.pi / 180 },
     "exp": mathFunction(ElementaryMath.exp), "ln": mathFunction(ElementaryMath.log),
     "log2": mathFunction(ElementaryMath.log2), "log10": mathFunction(ElementaryMath.log10),
     "sin": mathFunction(ElementaryMath.sin), "asin": mathFunction(ElementaryMath.asin),
@@ -26,10 +23,8 @@ extension Function {
 
   /// The date functions. They interpret values as seconds since 1970, and use UTC.
   static let ofDates: [String: Function] = [
-    "year": dateFunction { Int(CivilTime($0).year) },
-    "month": dateFunction { CivilTime($0).month },
-    "day_of_month": dateFunction { CivilTime($0).day },
-    "hour": dateFunction { CivilTime($0).hour },
+    "year": dateFunction { Int(CivilTime($0).year) }, "month": dateFunction { CivilTime($0).month },
+    "day_of_month": dateFunction { CivilTime($0).day }, "hour": dateFunction { CivilTime($0).hour },
     "minute": dateFunction { CivilTime($0).minute },
     "days_in_month": dateFunction { time in
       let date = CivilTime(time)
@@ -38,8 +33,7 @@ extension Function {
     "day_of_year": dateFunction { time in
       let date = CivilTime(time)
       return monthLengths(in: date.year).prefix(date.month - 1).reduce(date.day, +)
-    },
-    "day_of_week": dateFunction(weekday),
+    }, "day_of_week": dateFunction(weekday),
   ]
 
   private static func mathFunction(_ function: @escaping @Sendable (Double) -> Double) -> Function {

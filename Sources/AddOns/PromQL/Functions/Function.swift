@@ -41,8 +41,7 @@ struct Function: Sendable {
 
   init(
     _ parameters: [QueryValueType], counts: ClosedRange<Int>? = nil,
-    result: QueryValueType = .vector,
-    _ body: Implementation
+    result: QueryValueType = .vector, _ body: Implementation
   ) {
     self.parameters = parameters
     argumentCounts = counts ?? parameters.count...parameters.count

@@ -97,8 +97,7 @@ struct QueryParser {
   /// Creates a node, and throws if the tree is too deep. A chain of operators increases the depth
   /// even without parentheses.
   func makeNode(_ expression: QueryExpression, at offset: Int, over children: [Node])
-    throws(ParseError)
-    -> Node
+    throws(ParseError) -> Node
   {
     let depth = 1 + (children.map(\.depth).max() ?? 0)
     try check(depth: depth)
@@ -113,8 +112,7 @@ struct QueryParser {
 
   // MARK: - Tokens
 
-  @discardableResult
-  mutating func advance() -> QueryToken {
+  @discardableResult mutating func advance() -> QueryToken {
     defer { token = lexer.next() }
     return token
   }

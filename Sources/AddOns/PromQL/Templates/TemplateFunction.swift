@@ -44,8 +44,7 @@ struct TemplateFunction: Sendable {
     "ge": withArguments(2) { .bool(try !$0[0].isLess(than: $0[1])) },
     "len": withArguments(1) {
       .integer($0[0].isText ? "\($0[0])".utf8.count : try $0[0].elements().count)
-    },
-    "index": withArguments(2) { try $0[0].element(at: $0[1]) },
+    }, "index": withArguments(2) { try $0[0].element(at: $0[1]) },
     "print": withArguments(atLeast: 0) { .text(GoFormatDirective.sprint($0)) },
     "println": withArguments(atLeast: 0) {
       .text($0.map(\.description).joined(separator: " ") + "\n")
@@ -69,20 +68,17 @@ struct TemplateFunction: Sendable {
     "humanizeTimestamp": withNumberArgument(HumanizeFormatter.timestamp),
     "parseDuration": withArguments(1) { try durationSeconds(of: $0[0].asText()) },
     "toUpper": withStringArgument { $0.uppercased() },
-    "toLower": withStringArgument { $0.lowercased() },
-    "title": withStringArgument(titleCased),
+    "toLower": withStringArgument { $0.lowercased() }, "title": withStringArgument(titleCased),
     "safeHtml": withStringArgument { $0 },
     "stripPort": withStringArgument {
       try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0)
-    },
-    "stripDomain": withStringArgument(withoutDomain),
+    }, "stripDomain": withStringArgument(withoutDomain),
     "match": withArguments(2) {
       .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText())))
     },
     "reReplaceAll": withArguments(3) {
       .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
-    },
-    "graphLink": withStringArgument { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
+    }, "graphLink": withStringArgument { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
     "tableLink": withStringArgument(Template.tableLink),
     "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
   ]
@@ -112,8 +108,7 @@ struct TemplateFunction: Sendable {
       let parts = try $0[0].asText().split(
         separator: $0[1].asText(), omittingEmptySubsequences: false)
       return .list(parts.map { .text(String($0)) })
-    },
-    "upper": withStringArgument { $0.uppercased() },
+    }, "upper": withStringArgument { $0.uppercased() },
     "lower": withStringArgument { $0.lowercased() },
   ]
 

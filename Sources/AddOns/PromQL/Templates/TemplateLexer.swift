@@ -54,9 +54,7 @@ struct TemplateLexer {
   private mutating func scanToken() throws(TemplateError) -> Token {
     guard let first = rest.first else { throw .unclosed("action") }
     if "\"`".utf8.contains(first) {
-      do {
-        return .string(try QuotedString.read(from: &rest))
-      } catch {
+      do { return .string(try QuotedString.read(from: &rest)) } catch {
         throw .unexpected("string: \(error)")
       }
     }

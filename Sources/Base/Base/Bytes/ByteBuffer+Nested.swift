@@ -1,16 +1,14 @@
 extension ByteBuffer {
   /// Reserves space for the length of the nested data that is written next. `endLengthPrefixed`
   /// fills it in.
-  @inlinable
-  public mutating func beginLengthPrefixed() -> Int {
+  @inlinable public mutating func beginLengthPrefixed() -> Int {
     write(0 as UInt8)
     return count - 1
   }
 
   /// Writes the length of the data since `beginLengthPrefixed` before that data, as a varint. Data
   /// of 128 bytes or more is moved to fit the longer varint.
-  @inlinable
-  public mutating func endLengthPrefixed(_ position: Int) {
+  @inlinable public mutating func endLengthPrefixed(_ position: Int) {
     let length = count - position - 1
     precondition(position >= 0 && length >= 0, "a run ends where none began")
     if length < 0x80 {

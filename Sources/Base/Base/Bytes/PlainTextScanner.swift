@@ -37,14 +37,12 @@ extension [UInt8] {
   }
 }
 
-@usableFromInline
-enum PlainTextScanner {
+@usableFromInline enum PlainTextScanner {
   /// Sets the top bit of each byte that ends a run of plain bytes, and no other bits. Only the
   /// lowest set bit is reliable, because a subtraction may borrow from the next byte.
   ///
   /// XOR turns the searched byte into 0, and 0 - 1 sets its top bit.
-  @inlinable
-  static func specialByteMask(in word: UInt64) -> UInt64 {
+  @inlinable static func specialByteMask(in word: UInt64) -> UInt64 {
     let ones: UInt64 = 0x0101_0101_0101_0101
     let quotes = word ^ ones &* UInt64(UInt8(ascii: "\""))
     let backslashes = word ^ ones &* UInt64(UInt8(ascii: "\\"))

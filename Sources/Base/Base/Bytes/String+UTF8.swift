@@ -14,8 +14,7 @@ extension String {
 
   /// Whether both strings have the same UTF-8 bytes. In contrast, `==` treats canonically
   /// equivalent strings as equal, such as composed and decomposed accents.
-  @inlinable
-  public func hasSameBytes(of other: String) -> Bool {
+  @inlinable public func hasSameBytes(of other: String) -> Bool {
     // Safety: a string is two words, which are only read.
     let own = unsafe unsafeBitCast(self, to: (UInt64, UInt64).self)
     let others = unsafe unsafeBitCast(other, to: (UInt64, UInt64).self)

@@ -83,8 +83,7 @@ public struct IntegerMap<Key: IntegerKey, Value> {
     return values.removeLast()
   }
 
-  @inlinable
-  func initialSlot(of key: Key) -> Int {
+  @inlinable func initialSlot(of key: Key) -> Int {
     let mixed = (key.word ^ seed) &* 0x9E37_79B9_7F4A_7C15
     let hash = ((mixed ^ (mixed >> 32)) &* 0xD6E8_FEB8_6659_FD93) >> 32
     return Int(hash) & (slots.count - 1)
@@ -102,8 +101,7 @@ public struct IntegerMap<Key: IntegerKey, Value> {
 
   /// Empties a slot, and moves later entries back so that lookups do not stop at the empty slot
   /// (Knuth 6.4, algorithm R).
-  @inlinable
-  mutating func clearSlot(_ slot: Int) {
+  @inlinable mutating func clearSlot(_ slot: Int) {
     let mask = slots.count - 1
     var (gap, next) = (slot, (slot + 1) & mask)
     while slots[next] >= 0 {

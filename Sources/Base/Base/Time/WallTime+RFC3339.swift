@@ -93,8 +93,7 @@ private struct DateScanner {
     if consume("Z") || consume("z") { return 0 }
     let isWest = consume("-")
     guard isWest || consume("+"), let hours = readDigits(2), consume(":"),
-      let minutes = readDigits(2),
-      hours < 24, minutes < 60
+      let minutes = readDigits(2), hours < 24, minutes < 60
     else { return nil }
     return (hours * 60 + minutes) * (isWest ? -1 : 1)
   }

@@ -17,9 +17,8 @@ public enum NFTChange: Equatable, Sendable {
 
   /// Returns the changes that update a set from the old elements to the new ones. `old` may contain
   /// duplicates, as a dump does while the kernel resizes the set.
-  public static func diff(
-    _ old: [NFTElement], to new: [NFTElement], in set: String
-  ) -> [NFTChange] {
+  public static func diff(_ old: [NFTElement], to new: [NFTElement], in set: String) -> [NFTChange]
+  {
     var (deleted, added) = (old, new)
     if !old.isEmpty {
       var obsolete = Set(old)

@@ -30,8 +30,7 @@ public enum NFTQuery {
   {
     makeRequest(
       .getElements, table: table, family, flags: .dump,
-      [.init(NFTElement.AttributeType.listSet, text: set)]
-    )
+      [.init(NFTElement.AttributeType.listSet, text: set)])
   }
 
   /// The request for the ruleset generation, which increases by one with each transaction on any

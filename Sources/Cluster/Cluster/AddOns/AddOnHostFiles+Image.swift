@@ -53,9 +53,7 @@ extension AddOnHostFiles {
   /// Returns false if a pod still uses one of the images.
   func removeImages() throws(ImageError) -> Bool {
     for image in try images.readCatalog().images where image.repository == repository {
-      do {
-        try images.removeTagOrImage(image.names[0]) { PodDirectory($0).title }
-      } catch .inUse {
+      do { try images.removeTagOrImage(image.names[0]) { PodDirectory($0).title } } catch .inUse {
         return false
       }
     }

@@ -24,9 +24,8 @@ extension AddOnSession {
     for address in record.objects { try await awaitHealth(of: address) }
     var lastProblem: String?
     try await loop.pollUntil(within: objects.timeLeft, every: .milliseconds(100)) {
-      ClusterReadiness(plan: plan, directory: directory, loop: loop)
-        .errorWithLogTail(
-          "\(addOn.name) is not healthy: \(lastProblem ?? "")", of: host.processName)
+      ClusterReadiness(plan: plan, directory: directory, loop: loop).errorWithLogTail(
+        "\(addOn.name) is not healthy: \(lastProblem ?? "")", of: host.processName)
     } _: {
       lastProblem = try await processProblem(record)
       return lastProblem == nil ? true : nil

@@ -50,8 +50,7 @@ extension Command {
       do {
         try RegistrySupervisor(
           retention: retention, loop: try EventLoop(), logger: Logger("registry")
-        )
-        .run(collectingEvery: positiveDuration("collect-every"))
+        ).run(collectingEvery: positiveDuration("collect-every"))
         return 0
       } catch {
         printError(

@@ -32,8 +32,7 @@ extension Command {
       runOnCluster(flags, arguments) { _, plan, directory, loop in
         try requireOwnership(of: directory)
         let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-          .run(
-            renewsAll: true)
+          .run(renewsAll: true)
         printSteps(outcome)
         printOutput(
           "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")

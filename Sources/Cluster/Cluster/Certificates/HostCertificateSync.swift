@@ -37,8 +37,7 @@ struct HostCertificateSync {
     if try isDue || nextRenewal() == nil {
       do {
         outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop)
-          .renewCertificates(
-            plan)
+          .renewCertificates(plan)
       } catch {
         // If only names were missing, the certificates still work, and the next check retries the
         // request.
@@ -156,8 +155,7 @@ struct HostCertificateSync {
     sync.replacesInvalid = true
     var (outcome, next) = try runStagedSync(sync, on: current)
     guard !outcome.steps.isEmpty else { return outcome }
-    next.generation = RestorePlan.caGeneration(
-      after: current.generation, at: Machine.wallTime())
+    next.generation = RestorePlan.caGeneration(after: current.generation, at: Machine.wallTime())
     try next.save(in: directory)
     outcome.issuedCount += try await run().issuedCount
     return outcome
@@ -177,8 +175,7 @@ struct HostCertificateSync {
       try staging.create()
       try current.unpack(into: staging, key: key)
       let outcome = try sync.run()
-      let next = try SharedCAs(
-        of: plan, in: staging, key: key, generation: current.generation + 1)
+      let next = try SharedCAs(of: plan, in: staging, key: key, generation: current.generation + 1)
       return (outcome, next)
     }
     try Files.removeTree(staging.path)

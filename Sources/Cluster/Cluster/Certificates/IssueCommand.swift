@@ -58,9 +58,7 @@ private struct ReconcilerCertificate {
           + "use at most 50 lowercase letters, digits and hyphens")
     }
     let (desired, actual) = (values.text("desired"), values.text("actual"))
-    do {
-      keys = try ReconcilerPrefixes(desired: desired, actual: actual)
-    } catch {
+    do { keys = try ReconcilerPrefixes(desired: desired, actual: actual) } catch {
       throw InvalidFlagError(error.description)
     }
     if [desired, actual].contains(where: { Array($0.utf8).contains("{cn}".utf8) }) {
@@ -84,8 +82,7 @@ private struct ReconcilerCertificate {
     let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
     guard Files.exists(cluster.privateKeyFile(domain.caName)),
-      let authorities = try TrustDomainCAs(
-        reading: domain, from: PKIDirectory(cluster: cluster))
+      let authorities = try TrustDomainCAs(reading: domain, from: PKIDirectory(cluster: cluster))
     else {
       throw CommandError(
         "cannot issue the certificate: this host does not have the CA's private key",

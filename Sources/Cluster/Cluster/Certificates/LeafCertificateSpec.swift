@@ -168,8 +168,7 @@ struct LeafCertificateSpec {
     }
     return [
       makeLeafSpec("peer", .storePeers, .both), makeLeafSpec("server", .storeClients, .server),
-    ]
-      + (plan.hasSingleCA ? [] : [makeLeafSpec("nodes", .storeNodes, .server)])
+    ] + (plan.hasSingleCA ? [] : [makeLeafSpec("nodes", .storeNodes, .server)])
   }
 
   private static func leafSpecs(

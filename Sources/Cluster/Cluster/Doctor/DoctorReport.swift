@@ -30,9 +30,7 @@ struct DoctorReport {
 
   /// An error counts as a failure, and the remaining checks still run.
   mutating func runCheck(_ name: String, _ body: () async throws -> [CheckResult]) async {
-    do {
-      addResults(name, try await body())
-    } catch let error as CommandError {
+    do { addResults(name, try await body()) } catch let error as CommandError {
       addResults(name, [.failed(error.message, fix: error.advice)])
     } catch {
       addResults(name, [.failed("cannot run this check: \(error)", fix: "")])

@@ -80,8 +80,7 @@ struct ProductionChecks {
       destination,
       .expect(
         try settings.passphrase != nil || store.directory.storeKey() != nil,
-        "backups are encrypted",
-        else: "backups are not encrypted",
+        "backups are encrypted", else: "backups are not encrypted",
         fix: "run 'keelson backups config --passphrase-file FILE'"),
       settings.includesVolumes
         ? .passed("backups include volumes")

@@ -55,8 +55,7 @@ extension ClusterTraffic {
     let member = ClusterPlan.Member(of: localHost, hasNodePort: !plan.hasSingleCA)
     let tcp = [
       member.portForNodes(at: localHost.address), HostMembership.apiPort,
-      HostMembership.hostAgentPort,
-      HostMembership.agentPort,
+      HostMembership.hostAgentPort, HostMembership.agentPort,
     ]
     peers = [
       AllowedPeers(

@@ -8,10 +8,8 @@ extension Command {
       summary: "Set up, repair, upgrade and reboot hosts over SSH from an inventory file.",
       rows: [
         makeFleetCommand("plan", "Show how the hosts differ from the inventory file."),
-        makeFleetCommand("apply", "Change the hosts to match the inventory file."),
-        fleetReboot,
-      ]),
-    name: "fleet")
+        makeFleetCommand("apply", "Change the hosts to match the inventory file."), fleetReboot,
+      ]), name: "fleet")
 
   private static let fleetReboot = Command(
     "reboot", summary: "Drain and reboot the hosts one at a time.", operands: .files

@@ -26,9 +26,7 @@ struct FleetReboot {
       throw InvalidFlagError("the inventory file has no host \"\(unknown)\"")
     }
     guard let controlPlaneHost = hosts.first(where: { $0.entry.host.roles.contains(.controlPlane) })
-    else {
-      throw InvalidFlagError("the inventory file has no control plane host")
-    }
+    else { throw InvalidFlagError("the inventory file has no control plane host") }
     let selected = hosts.filter { names.isEmpty || names.contains($0.name) }
     let before = try readRebootCheck(on: controlPlaneHost)
     for host in selected { try requireRebootable(host, before) }

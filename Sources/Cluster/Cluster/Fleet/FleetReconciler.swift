@@ -43,8 +43,7 @@ struct FleetReconciler {
     let settings = inventory.ssh
     let ssh = try RemoteHost.sshCommandLine(options: [
       ("-F", settings.config.map(resolvePath)), ("-i", settings.key.map(resolvePath)),
-      ("-l", settings.user),
-      ("-p", settings.port.map(String.init)),
+      ("-l", settings.user), ("-p", settings.port.map(String.init)),
     ])
     hosts = inventory.entries.map { RemoteHost(entry: $0, ssh: ssh) }
     program = try read(try inventory.program.map(resolvePath) ?? Machine.executablePath())

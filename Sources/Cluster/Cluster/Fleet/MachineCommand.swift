@@ -41,8 +41,7 @@ extension Command {
         try plan.requireControlPlane()
         try host.installKeelson()
         let line = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-          .createJoinCommand(
-            roles: host.entry.host.roles, ttl: .seconds(120))
+          .createJoinCommand(roles: host.entry.host.roles, ttl: .seconds(120))
         printOutput(try host.join(membership.host.address, tokenIn: line), terminator: "")
         return 0
       }
@@ -57,9 +56,7 @@ extension RemoteHost {
         "--driver: only generic is supported; create the host with your provider's tools")
     }
     guard values.operands.count == 1, let address = IPv4Address(values.text("generic-ip-address"))
-    else {
-      throw InvalidFlagError("expected NAME and an IPv4 address in --generic-ip-address")
-    }
+    else { throw InvalidFlagError("expected NAME and an IPv4 address in --generic-ip-address") }
     let host = Host(name: values.operands[0], address: address, roles: try values.roles())
     if let validationError = host.validationError { throw InvalidFlagError(validationError) }
     let options = [

@@ -55,11 +55,9 @@ struct RemoteHost {
   }
 
   /// An error includes the last lines of stderr.
-  @discardableResult
-  func runShellCommand(_ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900))
-    throws
-    -> String
-  {
+  @discardableResult func runShellCommand(
+    _ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900)
+  ) throws -> String {
     let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
     let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + script.shellWord
     let arguments = ssh.dropFirst() + ["--", entry.destination, command]

@@ -42,9 +42,7 @@ struct HostRegistration {
         throw HostRejectedError(message: rejection.message)
       }
     case .requestRegistration(let conflict):
-      do {
-        _ = try await client.renewCertificates(plan)
-      } catch {
+      do { _ = try await client.renewCertificates(plan) } catch {
         throw conflict.map { HostRejectedError(message: $0.message) } ?? error
       }
     case .announce:

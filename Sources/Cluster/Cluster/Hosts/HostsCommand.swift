@@ -97,8 +97,7 @@ extension Command {
       report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
       if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
       report.outdated = try HostUpgrade(plan: plan, directory: directory, loop: loop)
-        .outdatedProcesses().map(
-          \.name)
+        .outdatedProcesses().map(\.name)
       report.invalidCertificates = try directory.withFilesLocked {
         try LeafCertificateSpec.all(of: plan, in: directory).map(\.name).filter {
           try PKIDirectory(cluster: directory).readLeafCertificate($0).map {

@@ -21,8 +21,7 @@ struct CertificateRolesUpgrade {
     let lastDefaults = try parseRoles(try Files.read(directory.rolesFile))
     let defaults = try parseRoles(DefaultCertificateRoles.document)
     let desired = CertificateRolesMerge(defaults: defaults, previousDefaults: lastDefaults)
-      .mergedRoles(
-        replacing: current)
+      .mergedRoles(replacing: current)
     if desired != current {
       let document: JSONValue = ["roles": .array(desired)]
       let text = Bytes(document.text(.indented) + "\n")
@@ -44,8 +43,7 @@ struct CertificateRolesUpgrade {
     } catch {
       throw CommandError(
         "the store's certificate roles (access rules for client certificates) "
-          + "are not valid JSON: \(error)",
-        advice: "restore \(directory.rolesFile) from a backup")
+          + "are not valid JSON: \(error)", advice: "restore \(directory.rolesFile) from a backup")
     }
   }
 }

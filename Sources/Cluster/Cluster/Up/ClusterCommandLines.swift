@@ -193,12 +193,11 @@ struct ClusterCommandLines {
       "\($0.name)=\($0.peerURL(at: $1))"
     }
     return [
-      "--advertise-client-urls", member.clientURL(at: hostAddress),
-      "--listen-peer-urls", member.peerURL(at: hostAddress),
-      "--initial-advertise-peer-urls", member.peerURL(at: hostAddress),
-      "--initial-cluster", peers.joined(separator: ","),
-      "--initial-cluster-state", others.isEmpty ? "new" : "existing",
-      "--initial-cluster-token", plan.token,
+      "--advertise-client-urls", member.clientURL(at: hostAddress), "--listen-peer-urls",
+      member.peerURL(at: hostAddress), "--initial-advertise-peer-urls",
+      member.peerURL(at: hostAddress), "--initial-cluster", peers.joined(separator: ","),
+      "--initial-cluster-state", others.isEmpty ? "new" : "existing", "--initial-cluster-token",
+      plan.token,
     ]
   }
 
@@ -215,19 +214,16 @@ struct ClusterCommandLines {
     // The API virtual IP may move to this host at any time.
     let addresses = plan.membership == nil ? listenAddresses.map(\.description) : ["0.0.0.0"]
     return storeClientFlags(server.name) + [
-      "--bind-address", addresses.joined(separator: ","),
-      "--secure-port", "\(server.port)",
-      "--tls-cert-file", directory.certificateFile("api/\(server.name)"),
-      "--tls-private-key-file", directory.privateKeyFile("api/\(server.name)"),
-      "--client-ca-file", caBundlePath(.api),
+      "--bind-address", addresses.joined(separator: ","), "--secure-port", "\(server.port)",
+      "--tls-cert-file", directory.certificateFile("api/\(server.name)"), "--tls-private-key-file",
+      directory.privateKeyFile("api/\(server.name)"), "--client-ca-file", caBundlePath(.api),
       "--service-account-key-file", directory.publicKeyFile(PKIDirectory.serviceAccounts),
       "--service-account-signing-key-file", directory.privateKeyFile(PKIDirectory.serviceAccounts),
       "--kubelet-client-certificate", directory.certificateFile("agents/kube-apiserver"),
       "--kubelet-client-key", directory.privateKeyFile("agents/kube-apiserver"),
-      "--kubelet-certificate-authority", caBundlePath(.agents),
-      "--proxy-client-cert-file", directory.certificateFile(LeafCertificateSpec.frontProxyFile),
-      "--proxy-client-key-file", directory.privateKeyFile(LeafCertificateSpec.frontProxyFile),
-      "--cluster-dir", directory.path,
+      "--kubelet-certificate-authority", caBundlePath(.agents), "--proxy-client-cert-file",
+      directory.certificateFile(LeafCertificateSpec.frontProxyFile), "--proxy-client-key-file",
+      directory.privateKeyFile(LeafCertificateSpec.frontProxyFile), "--cluster-dir", directory.path,
     ] + historyFlags(server) + plan.apiServerFlags
   }
 
@@ -251,12 +247,10 @@ struct ClusterCommandLines {
     case .controllerManager:
       let options = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
       return flags + options + serviceRangeFlags + [
-        "--root-ca-file", caBundlePath(.api),
-        "--kubelet-certificate-authority", caBundlePath(.agents),
-        "--client-ca-file", caBundlePath(.api),
-        "--requestheader-client-ca-file", caBundlePath(.agents),
-        "--requestheader-allowed-names", LeafCertificateSpec.frontProxyName,
-        "--api-servers", apiServersForPods,
+        "--root-ca-file", caBundlePath(.api), "--kubelet-certificate-authority",
+        caBundlePath(.agents), "--client-ca-file", caBundlePath(.api),
+        "--requestheader-client-ca-file", caBundlePath(.agents), "--requestheader-allowed-names",
+        LeafCertificateSpec.frontProxyName, "--api-servers", apiServersForPods,
         "--service-account-private-key-file",
         directory.privateKeyFile(PKIDirectory.serviceAccounts),
       ] + apiAccessFlags(as: "api/controller-manager") + signingFlags
@@ -297,14 +291,12 @@ struct ClusterCommandLines {
     var flags = [
       "--node", node, "--dir", directory.nodePath(node), "--address",
       (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
-      "--tls-cert-file", directory.certificateFile("agents/\(node)"),
-      "--tls-private-key-file", directory.privateKeyFile("agents/\(node)"),
-      "--client-ca-file", caBundlePath(.agents),
-      "--api-servers", apiServerList(at: reachableHostAddress(seenFrom: site)),
-      "--api-cacert", caBundlePath(.api),
-      "--api-cert", directory.certificateFile("api/\(node)"), "--api-key",
-      directory.privateKeyFile("api/\(node)"),
-      "--image-dir", directory.images, "--registries", directory.registriesFile,
+      "--tls-cert-file", directory.certificateFile("agents/\(node)"), "--tls-private-key-file",
+      directory.privateKeyFile("agents/\(node)"), "--client-ca-file", caBundlePath(.agents),
+      "--api-servers", apiServerList(at: reachableHostAddress(seenFrom: site)), "--api-cacert",
+      caBundlePath(.api), "--api-cert", directory.certificateFile("api/\(node)"), "--api-key",
+      directory.privateKeyFile("api/\(node)"), "--image-dir", directory.images, "--registries",
+      directory.registriesFile,
     ]
     if plan.membership != nil {
       flags += ["--port", "\(HostMembership.agentPort)"]
@@ -334,12 +326,10 @@ struct ClusterCommandLines {
 
   private func proxyFlags(_ site: Site) -> [String] {
     siteFlags(site) + [
-      "--node", site.nodes[0],
-      "--data-dir", directory.nodePath(site.nodes[0]) + "/proxy",
-      "--agent-dir", directory.nodePath(site.nodes[0]),
-      "--proxy-mode", plan.network.proxyModeName,
-      "--ipvs-scheduler", plan.network.scheduler.rawValue,
-      "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
+      "--node", site.nodes[0], "--data-dir", directory.nodePath(site.nodes[0]) + "/proxy",
+      "--agent-dir", directory.nodePath(site.nodes[0]), "--proxy-mode", plan.network.proxyModeName,
+      "--ipvs-scheduler", plan.network.scheduler.rawValue, "--overlay",
+      plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
     ] + BGPFlags.arguments(for: plan.network.bgp)
   }
 

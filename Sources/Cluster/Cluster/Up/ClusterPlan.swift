@@ -171,8 +171,7 @@ public struct ClusterPlan: Hashable, Sendable {
       "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
       "certificateTerms": certificateValidity.json, "hasOneAuthority": .bool(hasSingleCA),
       "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
-      "storeQuotaBytes": .number(storeQuotaBytes),
-      "controllerFlags": controllerFlags.json,
+      "storeQuotaBytes": .number(storeQuotaBytes), "controllerFlags": controllerFlags.json,
     ]
   }
 
@@ -239,16 +238,12 @@ public struct ClusterPlan: Hashable, Sendable {
   /// Reads the plan that an earlier `up`, `init` or `join` saved. Returns nil if there is none.
   public static func read(_ directory: ClusterDirectory) throws -> ClusterPlan? {
     let bytes: Bytes
-    do throws(Errno) {
-      bytes = try Files.read(directory.clusterFile)
-    } catch {
+    do throws(Errno) { bytes = try Files.read(directory.clusterFile) } catch {
       if error == .notFound { return nil }
       throw CommandError("cannot read \(directory.clusterFile): \(error)")
     }
     var plan: ClusterPlan
-    do throws(ClusterFileError) {
-      plan = try ClusterPlan(decoding: bytes)
-    } catch {
+    do throws(ClusterFileError) { plan = try ClusterPlan(decoding: bytes) } catch {
       throw CommandError(
         "\(directory.clusterFile): \(error)", advice: "restore the file from a backup")
     }

@@ -117,8 +117,7 @@ struct ClusterPlanner {
     {
       throw CommandError(
         "cannot change --cluster-cidr (currently \(current)) while the cluster in "
-          + "\(directory.path) is running",
-        advice: "run 'keelson down' first")
+          + "\(directory.path) is running", advice: "run 'keelson down' first")
     }
   }
 
@@ -189,8 +188,7 @@ struct ClusterPlanner {
     for index in plan.members.indices {
       let preferred = plan.members[index].peerPort &+ 1
       let isTaken = plan.ports.contains(preferred) || !isFree(preferred)
-      plan.members[index].nodePort =
-        isTaken ? try findFreePortPair(beside: plan).0 : preferred
+      plan.members[index].nodePort = isTaken ? try findFreePortPair(beside: plan).0 : preferred
     }
   }
 

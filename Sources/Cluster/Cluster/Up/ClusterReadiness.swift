@@ -64,8 +64,7 @@ struct ClusterReadiness {
     } _: {
       ServiceRanges().includingServiceCIDRs(
         in: try await objects.readView(of: [ServiceRanges.published])
-      ).ipv6
-        .map { _ in true }
+      ).ipv6.map { _ in true }
     }
     await objects.client.close()
   }
@@ -95,8 +94,7 @@ struct ClusterReadiness {
     let client = try access.client()
     try await awaitReadiness(of: component.name) { process in
       try await LeaderElections.read(client, on: plan.membership?.host).isCandidate(
-        component, process)
-        ? .ready : .notReady("it has not joined leader election")
+        component, process) ? .ready : .notReady("it has not joined leader election")
     }
     await client.close()
   }

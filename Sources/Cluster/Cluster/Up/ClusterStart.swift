@@ -176,9 +176,7 @@ struct ClusterStart {
 
   private func checkSchedulerFile() throws {
     guard Files.exists(directory.schedulerFile) else { return }
-    do {
-      _ = try SchedulerConfiguration(file: directory.schedulerFile)
-    } catch {
+    do { _ = try SchedulerConfiguration(file: directory.schedulerFile) } catch {
       throw CommandError(error.message, advice: "fix the file, or delete it")
     }
   }

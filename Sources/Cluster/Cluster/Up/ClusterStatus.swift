@@ -165,8 +165,7 @@ struct ClusterStatus {
     do {
       let probe = try ReadinessProbe(
         plan: access.plan, directory: access.directory, loop: access.loop
-      )
-      .persistent
+      ).persistent
       defer { probe.close() }
       var state = await probe.readiness(of: server)
       // An API server stays ready without the store, because it still serves from its cache.
@@ -288,8 +287,7 @@ struct ClusterStatus {
         Self.tableRow("agent \(node.name)", node.process, state + address + runtime + port))
       if !node.supervisors.isEmpty {
         let memory = node.supervisors.reduce(0) { $0 + $1.residentBytes }
-        rows.append(
-          ["  pod supervisors", "\(node.supervisors.count)", formatMebibytes(memory), ""])
+        rows.append(["  pod supervisors", "\(node.supervisors.count)", formatMebibytes(memory), ""])
       }
     }
     rows += addOns.map { Self.tableRow($0, $1, $1 == nil ? "not running" : "running") }

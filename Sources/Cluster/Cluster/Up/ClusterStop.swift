@@ -86,9 +86,7 @@ struct ClusterStop {
       try network.remove()
       steps.printStep("network", "removed all network namespaces, links, routes and rules")
     }
-    do {
-      try HostFirewall(plan: plan, directory: directory).removeRules(steps: steps)
-    } catch {
+    do { try HostFirewall(plan: plan, directory: directory).removeRules(steps: steps) } catch {
       throw CommandError(
         "cannot remove the cluster's rules from the host firewall: \(error)",
         advice: "fix the error, then run 'keelson down' again to finish the cleanup")

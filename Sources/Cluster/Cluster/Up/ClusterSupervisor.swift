@@ -176,9 +176,7 @@ final class ClusterSupervisor {
       guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
         (try? system.userID(of: row.name)) == files.user.id
       else { continue }
-      do throws(Errno) {
-        try files.grantKeyOwnership()
-      } catch {
+      do throws(Errno) { try files.grantKeyOwnership() } catch {
         logger.warn(
           "failed to give a component access to its keys", ["process": row.name, "error": error])
       }
@@ -244,15 +242,11 @@ final class ClusterSupervisor {
   /// add-on is no longer restarted.
   private func readTable() throws(Failure) {
     let bytes: Bytes
-    do throws(Errno) {
-      bytes = try Files.read(directory.processesFile)
-    } catch {
+    do throws(Errno) { bytes = try Files.read(directory.processesFile) } catch {
       throw .system(directory.processesFile, error)
     }
     let table: ProcessTable
-    do throws(ClusterFileError) {
-      table = try ProcessTable(decoding: bytes)
-    } catch {
+    do throws(ClusterFileError) { table = try ProcessTable(decoding: bytes) } catch {
       throw .table(error)
     }
     certificates.syncSoon()

@@ -78,9 +78,7 @@ struct ControlPlaneLabel {
   func addToFirstNode(of plan: ClusterPlan, in directory: ClusterDirectory) async throws {
     guard plan.membership == nil, let name = plan.nodes.first else { return }
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
-    do {
-      try await add(toNode: name, DirectObjectClient(client: client))
-    } catch {
+    do { try await add(toNode: name, DirectObjectClient(client: client)) } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
       printError("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")
     }

@@ -21,8 +21,7 @@ enum DefaultCertificateRoles {
       ["key": "/nodes/{cn}/heartbeat", "access": "readwrite"],
       ["key": "/network/wireguard/{cn}", "access": "readwrite"],
       prefixPermission("/nodes/{cn}/", .read), prefixPermission("/network/", .read),
-      prefixPermission("/cluster/", .read),
-      ["grants": "/nodes/{cn}/grants", "access": "read"],
+      prefixPermission("/cluster/", .read), ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])
 
   /// Has access to every kind, including future ones, because namespace deletion and garbage
@@ -46,15 +45,13 @@ enum DefaultCertificateRoles {
       prefixPermission("/registry/persistentvolumeclaims/", .readWrite),
       prefixPermission("/registry/poddisruptionbudgets/", .readWrite),
       prefixPermission("/election/scheduler-", .readWrite),
-    ]
-      + [prefixPermission("/registry/resourceclaims/", .readWrite)]
+    ] + [prefixPermission("/registry/resourceclaims/", .readWrite)]
       + ["csidrivers", "csinodes", "csistoragecapacities", "deviceclasses", "resourceslices"].map {
         prefixPermission("/registry/\($0)/", .read)
       }
       + (ObjectRegistry.collections + ObjectRegistry.ruleCollections).map {
         prefixPermission("\($0.prefix)", .read)
-      }
-      + electionPermissions(ReconcilerTable.schedulerReconcilers()))
+      } + electionPermissions(ReconcilerTable.schedulerReconcilers()))
 
   /// Has access to all API objects (RBAC restricts each user), Service IP allocations, and the
   /// elections. The web UI stores its sessions and reads the nodes' keys for `why`. The history

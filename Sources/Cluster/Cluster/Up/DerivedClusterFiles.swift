@@ -10,8 +10,7 @@ struct DerivedClusterFiles {
 
   /// Writes the files from the current plan on disk, because the host agent may have changed the
   /// server list. `program` is the executable that the processes run; nil means this executable.
-  @discardableResult
-  func writeAll(program: String? = nil) throws -> ProcessTable {
+  @discardableResult func writeAll(program: String? = nil) throws -> ProcessTable {
     try directory.withFilesLocked {
       let plan = try ClusterPlan.existing(in: directory)
       // The initial roles of a new store. An existing store's roles are updated once it runs.

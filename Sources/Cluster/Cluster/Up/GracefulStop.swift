@@ -26,8 +26,7 @@ struct GracefulStop {
     let seconds = min(Int(gracePeriod.components.seconds), DisruptionSettings.graceSecondsLimit)
     var request = NodeShutdownRequest(
       id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(),
-      graceSeconds: seconds,
-      criticalGraceSeconds: min(seconds, 30))
+      graceSeconds: seconds, criticalGraceSeconds: min(seconds, 30))
     request.preservesPods = true
     request.drains = try plan.otherHosts(in: directory).contains { $0.roles.contains(.node) }
     do {

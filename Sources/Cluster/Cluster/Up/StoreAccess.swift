@@ -36,8 +36,7 @@ extension ClusterPlan {
       ? LeafCertificateSpec.root : LeafCertificateSpec.storeClientSpec(ofNode: nodes[0], in: self)
     let credentials = StoreCredentials(
       trustedCAs: caBundlePath(leaf.domain, in: directory),
-      certificate: directory.certificateFile(leaf.name),
-      key: directory.privateKeyFile(leaf.name))
+      certificate: directory.certificateFile(leaf.name), key: directory.privateKeyFile(leaf.name))
     return (roles.isServer ? endpoints : storeEndpointsForNodes(from: .loopback), credentials)
   }
 

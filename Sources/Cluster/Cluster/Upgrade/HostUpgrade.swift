@@ -129,9 +129,7 @@ struct HostUpgrade {
   func requireAllMembersServing() async throws {
     for endpoint in plan.endpoints where !isForced {
       let store = HostStore(try access.client([endpoint]))
-      do {
-        _ = try await store.closingAfter { try await store.records() }
-      } catch {
+      do { _ = try await store.closingAfter { try await store.records() } } catch {
         throw CommandError(
           "the store member at \(endpoint) is not serving requests (\(error)); "
             + "the store could lose quorum if another member restarts",

@@ -39,8 +39,7 @@ struct PreviousVersion {
 
   func readProcessTable() throws -> ProcessTable {
     guard Files.exists(successorFile) else {
-      throw CommandError(
-        "nothing to roll back: no upgrade was applied in \(directory.path)")
+      throw CommandError("nothing to roll back: no upgrade was applied in \(directory.path)")
     }
     return try DerivedClusterFiles(directory: directory).readProcessTable(at: tableFile)
   }

@@ -111,8 +111,7 @@ struct ProcessReplacement {
   private func waitForExit(_ process: ProcessStatus, within limit: Duration) async throws -> Bool {
     let deadline = Machine.now() + limit
     while let current = try ProcessStatus.read(pid: process.pid),
-      current.startTicks == process.startTicks,
-      !current.isZombie
+      current.startTicks == process.startTicks, !current.isZombie
     {
       guard Machine.now() < deadline else { return false }
       try await loop.sleep(for: .milliseconds(20))

@@ -77,8 +77,7 @@ extension ClusterHealth {
     return start + [
       report.disks.map(\.availableBytes).min().map(UnitFormatter.formatBytes) ?? "?",
       (offset < 0 ? "-" : "+") + UnitFormatter.formatDuration(seconds: abs(offset)),
-      earliestExpiryText(isCA: false),
-      earliestExpiryText(isCA: true),
+      earliestExpiryText(isCA: false), earliestExpiryText(isCA: true),
     ]
   }
 
@@ -102,8 +101,7 @@ extension ClusterHealth {
     let store: JSONValue = [
       "hasQuorum": store.hasQuorum.json, "failureTolerance": store.failureTolerance.json,
       "leader": (store.leader?.name).json, "summary": .string(storeText),
-      "sizeBytes": (store.largest?.sizeBytes).json,
-      "quotaBytes": (store.largest?.quotaBytes).json,
+      "sizeBytes": (store.largest?.sizeBytes).json, "quotaBytes": (store.largest?.quotaBytes).json,
       "alarms": store.alarmNames.json, "members": store.members.json,
     ]
     let backup: JSONValue = [

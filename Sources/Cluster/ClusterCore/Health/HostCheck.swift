@@ -217,8 +217,7 @@ struct HostCheck {
     let invalid = report.certificates.filter { $0.lifetime?.state(at: now).isUsable != true }
     let overdue = report.certificates.filter { $0.lifetime?.state(at: now) == .expiring }
     return [(HealthFinding.ID.certificateInvalid, invalid), (.certificateExpiring, overdue)]
-      .compactMap {
-        id, group in
+      .compactMap { id, group in
         guard id == .certificateInvalid || invalid.isEmpty,
           let first = group.min(by: { $0.lifetime?.end ?? now < $1.lifetime?.end ?? now })
         else { return nil }

@@ -106,8 +106,7 @@ public struct HostList: Hashable, Sendable {
   }
 
   /// Returns the host's record, and throws if the cluster cannot run without the host.
-  @discardableResult
-  public func requireRemovableHost(of name: String) throws(Rejection) -> Host {
+  @discardableResult public func requireRemovableHost(of name: String) throws(Rejection) -> Host {
     guard let host = self[name] else { throw Rejection("host \"\(name)\" not found") }
     for role in [HostRoles.store, .controlPlane]
     where host.roles.contains(role) && servers.hosts(with: role, excluding: name).isEmpty {

@@ -30,9 +30,7 @@ public struct RotationPlan: Hashable, Sendable {
         // Skip hosts of earlier releases, which report no generation. A host without any report is
         // from an earlier release if its uid is short.
         let initial: Int64? = host.uid.utf8.count == Host.uidLength ? 0 : nil
-        guard let applied = reports[host.uid].map(\.caGeneration) ?? initial else {
-          continue
-        }
+        guard let applied = reports[host.uid].map(\.caGeneration) ?? initial else { continue }
         all.append(host.name)
         if applied != generation { pending.append(host.name) }
       }

@@ -6,8 +6,7 @@ import Linux
 /// timers never fire under faketime.
 extension EventLoop {
   /// Polls until `condition` returns a value. Throws `failure` on timeout.
-  @discardableResult
-  public func pollUntil<Value>(
+  @discardableResult public func pollUntil<Value>(
     within timeout: Duration, every interval: Duration = .milliseconds(25),
     _ failure: () -> CommandError, _ condition: () async throws -> Value?
   ) async throws -> Value {

@@ -25,8 +25,7 @@ public final class ClusterMismatch: Sendable {
     guard usesStore || local != nil else { return nil }
     let localName = "the cluster in \(directory.path)"
     let selectedName = (selected.map { "\($0.server.authority) of " } ?? "that of ") + "$KUBECONFIG"
-    target =
-      usesStore ? "\(localName), not \(selectedName)" : "\(selectedName), not \(localName)"
+    target = usesStore ? "\(localName), not \(selectedName)" : "\(selectedName), not \(localName)"
     let readsInput =
       usesStore && values.isGiven("filename") && values.repeatedValues("filename") == ["-"]
     isInteractive =

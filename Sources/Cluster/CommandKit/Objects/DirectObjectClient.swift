@@ -128,8 +128,7 @@ public struct DirectObjectClient: Sendable {
   {
     let end = Self.rangeEnd(ofPrefix: prefix)
     var objects: [StoredObject] = []
-    var request = RangeRequest(
-      key: prefix, rangeEnd: end, limit: Self.pageSize, revision: revision)
+    var request = RangeRequest(key: prefix, rangeEnd: end, limit: Self.pageSize, revision: revision)
     while true {
       let page = try await client.range(request)
       if request.revision == 0 { request.revision = page.header?.revision ?? 0 }
@@ -194,18 +193,14 @@ public struct DirectObjectClient: Sendable {
   }
 
   public static func decodeObject(_ kv: KeyValue) throws -> StoredObject {
-    do throws(UndecodableObjectError) {
-      return try StoredObject(decoding: kv)
-    } catch {
+    do throws(UndecodableObjectError) { return try StoredObject(decoding: kv) } catch {
       throw ObjectCommandError("error: " + message(about: kv, error))
     }
   }
 
   /// Returns nil, after printing a warning, if the value cannot be decoded.
   public static func decodeObjectOrWarn(_ kv: KeyValue) -> StoredObject? {
-    do throws(UndecodableObjectError) {
-      return try StoredObject(decoding: kv)
-    } catch {
+    do throws(UndecodableObjectError) { return try StoredObject(decoding: kv) } catch {
       printError("Warning: " + message(about: kv, error))
       return nil
     }

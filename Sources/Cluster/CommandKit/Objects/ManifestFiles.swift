@@ -75,9 +75,7 @@ public struct ManifestFiles {
         printError("Warning: skipped: \(file)")
         continue
       }
-      do throws(Errno) {
-        texts.append((file, try Files.read(file)))
-      } catch {
+      do throws(Errno) { texts.append((file, try Files.read(file))) } catch {
         throw ObjectCommandError("error: \(file): \(error)")
       }
     }
@@ -135,9 +133,7 @@ public struct ManifestFiles {
     path.split(byte: "/").last.map(String.init) ?? path
   }
 
-  private static func files(
-    within directory: String, isRecursive: Bool
-  ) throws(Errno) -> [String] {
+  private static func files(within directory: String, isRecursive: Bool) throws(Errno) -> [String] {
     var found: [String] = []
     for name in try Files.list(directory).sorted() {
       let path = directory.hasSuffix(bytes: "/") ? directory + name : "\(directory)/\(name)"

@@ -20,8 +20,7 @@ extension Command {
       return runAddOnProcess("acme", values) { client, _, logger in
         try CertificateIssuer(
           server: values.text("acme-server"), email: textIfNotEmpty("email"),
-          caFile: textIfNotEmpty("ca-file"),
-          client: client, logger: logger
+          caFile: textIfNotEmpty("ca-file"), client: client, logger: logger
         ).start()
       }
     }

@@ -33,7 +33,6 @@ extension FlagValues {
     }
     return try AddOnServer(
       to: service, at: addresses, certificateDirectory: text("cert-dir"), client: client,
-      loop: loop,
-      logger: logger)
+      loop: loop, logger: logger)
   }
 }

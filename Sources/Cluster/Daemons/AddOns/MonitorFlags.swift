@@ -161,9 +161,7 @@ struct MonitorFlags {
   /// targets.
   private func parseJobFlag<Item>(
     _ flag: String, like example: String, _ read: (String, String) -> Item?
-  )
-    throws(InvalidFlagError) -> [Item]
-  {
+  ) throws(InvalidFlagError) -> [Item] {
     let texts = flag == "target" ? values.listValue(flag) : values.repeatedValues(flag)
     return try Self.parseEach(texts, of: flag, like: example) { text in
       let parts = text.split(byte: "=", maxSplits: 1).map(String.init)

@@ -250,8 +250,7 @@ struct ComponentCommand: Sendable {
       let host = values.text("host")
       var configuration = ControlComponent.Configuration(
         identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
-        reconcilers: selected,
-        entropy: Machine.randomUInt64())
+        reconcilers: selected, entropy: Machine.randomUInt64())
       configuration.hasServiceAccounts = isControllerManager
       configuration.hasAdmissionRules = true
       configuration.isColdStandby = values.boolean("cold-standby")
@@ -266,9 +265,8 @@ struct ComponentCommand: Sendable {
           DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
         }, runExternalCall: try ExternalCallRunner(loop: loop).run)
       let port = try HealthServer.listening(
-        on: address, isDefault: !values.isGiven("metrics-address"), loop: loop,
-        logger: logger, metrics: { process.metricsPage },
-        notReadyReasons: { process.notReadyReasons })
+        on: address, isDefault: !values.isGiven("metrics-address"), loop: loop, logger: logger,
+        metrics: { process.metricsPage }, notReadyReasons: { process.notReadyReasons })
       logger.info(
         "\(name) started",
         [

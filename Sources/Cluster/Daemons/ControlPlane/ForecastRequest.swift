@@ -59,9 +59,8 @@ public struct ForecastRequest: Sendable {
     if !allows(everything) { settings.writesMax = Self.restrictedWritesMax }
     let forecast = ChangeForecast(
       of: manifests.map { .apply($0, by: apply) }
-        + (deleted + (pruned ?? [])).map { .set($0, nil) },
-      in: view, at: revision, settings: settings, context: DirectObjectClient.makePlanContext(),
-      allows: allows)
+        + (deleted + (pruned ?? [])).map { .set($0, nil) }, in: view, at: revision,
+      settings: settings, context: DirectObjectClient.makePlanContext(), allows: allows)
     return forecast.json
   }
 }

@@ -165,9 +165,8 @@ public struct AgentFlags {
     let directory =
       try resolvedPath("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).nodePath(node)
     var configuration = AgentConfiguration(
-      node: node, directory: try resolvedDirectory(directory),
-      address: address, backoff: try backoff(),
-      executable: try Machine.executablePath())
+      node: node, directory: try resolvedDirectory(directory), address: address,
+      backoff: try backoff(), executable: try Machine.executablePath())
     if let directory = try resolvedPath("image-dir") { configuration.imageDirectory = directory }
     if let file = try resolvedPath("registries") { configuration.registriesFile = file }
     configuration.manifestDirectory =

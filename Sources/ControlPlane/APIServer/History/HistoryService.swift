@@ -43,8 +43,7 @@ final class HistoryService {
 
   init(
     _ configuration: HistoryConfiguration, store: StoreEffectExecutor,
-    dispatcher: RequestDispatcher,
-    metrics: MetricsRegistry, loop: EventLoop, logger: Logger
+    dispatcher: RequestDispatcher, metrics: MetricsRegistry, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     (self.configuration, self.store, self.dispatcher) = (configuration, store, dispatcher)
     (self.loop, self.logger) = (loop, logger)
@@ -159,8 +158,7 @@ final class HistoryService {
   }
 
   /// Updates the metric, and returns whether the failure has lasted too long.
-  @discardableResult
-  private func updateFailureState(isFailing: Bool) -> Bool {
+  @discardableResult private func updateFailureState(isFailing: Bool) -> Bool {
     failingSince = isFailing ? failingSince ?? Machine.now() : nil
     let isPersistent = failingSince.map { Machine.now() - $0 > Self.toleratedFailure } ?? false
     failing.set(isPersistent ? 1 : 0)

@@ -26,9 +26,7 @@ struct AdmissionProgress: Sendable {
     let outboundCall: OutboundCall
 
     func response(from outcome: OutboundCall.Outcome) -> WebhookResponse {
-      do {
-        return WebhookResponse(try outboundCall.body(of: outcome), to: call, uid: uid)
-      } catch {
+      do { return WebhookResponse(try outboundCall.body(of: outcome), to: call, uid: uid) } catch {
         return .callFailed(error.text)
       }
     }
@@ -96,9 +94,7 @@ extension RequestState {
 
   private mutating func callWebhooks(
     _ calls: [WebhookCall], _ serving: ServerContext, random: inout PRNG
-  )
-    -> HandlerAction
-  {
+  ) -> HandlerAction {
     var pendingCalls: [AdmissionProgress.PendingCall] = []
     for call in calls {
       do {

@@ -29,9 +29,7 @@ enum DelegatedAdmission {
     // A fresh view contains everything that the writer had seen.
     guard exchange.isFresh else { return .refresh }
     let step: DelegatedStep.ReceivedStep
-    do {
-      step = try DelegatedStep.ReceivedStep(exchange.request.body, in: serving.view)
-    } catch {
+    do { step = try DelegatedStep.ReceivedStep(exchange.request.body, in: serving.view) } catch {
       throw APIStatus(error)
     }
     guard let intents = step.intents else { return respond(nil) }

@@ -14,8 +14,7 @@ enum ExtensionDiscovery {
 
   /// Returns nil for any other path.
   static func handleRequest(_ exchange: inout RequestState, _ serving: ServerContext)
-    throws(APIStatus)
-    -> HandlerAction?
+    throws(APIStatus) -> HandlerAction?
   {
     let parts = exchange.info.target.parts
     let apis = serving.extensions.apis

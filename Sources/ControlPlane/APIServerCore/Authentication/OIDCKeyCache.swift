@@ -170,8 +170,7 @@ struct OIDCKeyCache: Sendable {
     -> ShellRequest?
   {
     guard case .responded(let response) = shellResponse.outcomes.first,
-      let last = requestedURLs.last,
-      [301, 302, 303, 307, 308].contains(response.status.rawValue),
+      let last = requestedURLs.last, [301, 302, 303, 307, 308].contains(response.status.rawValue),
       let location = response.fields["location"]?.text
     else { return nil }
     guard requestedURLs.count <= Self.redirectCountMax else {

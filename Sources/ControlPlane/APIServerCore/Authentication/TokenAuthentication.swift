@@ -19,9 +19,7 @@ enum TokenAuthentication {
   ) -> Outcome {
     guard serving.tokens[token] == nil,
       let outcome = authenticateBootstrapOrOIDC(token, exchange, serving)
-    else {
-      return authenticateServiceAccount(token, audiences, exchange, serving)
-    }
+    else { return authenticateServiceAccount(token, audiences, exchange, serving) }
     guard case .user(let user, _) = outcome else { return outcome }
     // Bootstrap and OIDC tokens name none of the cluster's audiences, and are valid only for the
     // API servers.

@@ -200,9 +200,8 @@ struct NodeAuthorizer {
         guard let volume = claim.map(CoreV1.PersistentVolumeClaim.init)?.spec.volumeName,
           !volume.isEmpty,
           let found = view[ObjectKey(.persistentVolume, name: volume)].map(
-            CoreV1.PersistentVolume.init),
-          let reference = found.spec.claimRef, reference.namespace == namespace,
-          reference.name == name
+            CoreV1.PersistentVolume.init), let reference = found.spec.claimRef,
+          reference.namespace == namespace, reference.name == name
         else { return nil }
         return found
       }

@@ -122,8 +122,7 @@ struct NodeRestriction {
         guard let old, written.json.metadata.json["labels"] != old.metadata.json["labels"] else {
           continue
         }
-        throw forbidden(
-          .pod, key.name, "node \"\(node)\" cannot update labels through pod status")
+        throw forbidden(.pod, key.name, "node \"\(node)\" cannot update labels through pod status")
       case .persistentVolumeClaim: try check(claim: written.json, replacing: old, key.name)
       default: continue
       }

@@ -122,8 +122,7 @@ enum PrivilegeEscalationCheck {
   }
 
   private static func isAllowed(
-    _ verb: String, _ role: ObjectKey, in namespace: String, _ user: UserInfo,
-    _ access: RBACIndex
+    _ verb: String, _ role: ObjectKey, in namespace: String, _ user: UserInfo, _ access: RBACIndex
   ) -> Bool {
     let resource = AccessAttributes.ResourceAttributes(
       group: group, plural: role.kind.plural, namespace: namespace, name: role.name)

@@ -82,9 +82,7 @@ struct ConversionWebhookCall: Sendable {
       throw conversionError("the API server could not call the webhook")
     }
     let body: Bytes
-    do throws(WebhookCallError) {
-      body = try call.body(of: outcome)
-    } catch {
+    do throws(WebhookCallError) { body = try call.body(of: outcome) } catch {
       throw conversionError(error.text)
     }
     let review: JSONValue
@@ -148,14 +146,12 @@ extension ConversionWebhookCall {
     var random = PRNG(seed: seed)
     try self.init(
       states.map { custom.normalizedFromStorage($0.object?.json ?? JSONObject()) },
-      to: custom.apiVersion,
-      by: custom.definition, in: view, random: &random)
+      to: custom.apiVersion, by: custom.definition, in: view, random: &random)
   }
 
   /// Returns the original states, each with its converted value.
   func convertedStates(_ originals: [ObjectState], in shellResponse: ShellResponse)
-    throws(APIStatus)
-    -> [ObjectState]
+    throws(APIStatus) -> [ObjectState]
   {
     zip(originals, try convertedObjects(in: shellResponse)).map { state, object in
       ObjectState(state.key, object.bytes, revision: state.revision)

@@ -28,8 +28,7 @@ extension ReadHandler {
 
   /// Continues a read with the webhook's response. Returns nil if the read is not waiting for one.
   static func resumeConversion(_ exchange: inout RequestState, _ serving: ServerContext)
-    throws(APIStatus)
-    -> HandlerAction?
+    throws(APIStatus) -> HandlerAction?
   {
     guard var read = exchange.custom?.reading.take(), let (indexes, conversion) = read.inFlight,
       let shellResponse = exchange.shellResponse(to: conversion.shellRequest)

@@ -78,8 +78,7 @@ extension WriteRequest {
     }
     let conversion = try ConversionWebhookCall(
       [custom.normalizedFromStorage(stored.json)], to: custom.apiVersion, by: custom.definition,
-      in: serving.view,
-      random: &context.random)
+      in: serving.view, random: &context.random)
     exchange.updateCustomProgress { $0.current = (stored.modRevision, conversion, nil) }
     return .callShell(conversion.shellRequest)
   }

@@ -170,9 +170,7 @@ struct GnosticEncoding {
 
   // MARK: - Fields
 
-  private mutating func writeNested(
-    _ number: UInt32, _ body: (inout GnosticEncoding) -> Void
-  ) {
+  private mutating func writeNested(_ number: UInt32, _ body: (inout GnosticEncoding) -> Void) {
     buffer.write(varint: UInt64(number << 3 | 2))
     let position = buffer.beginLengthPrefixed()
     body(&self)

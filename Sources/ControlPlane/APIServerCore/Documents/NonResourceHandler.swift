@@ -28,11 +28,8 @@ enum NonResourceHandler {
       let types = serving.view.types
       guard
         let response = APIDiscovery.response(exchange, types) ?? OpenAPIV3Handler.response(
-          exchange, types)
-          ?? OpenAPIV2Handler.response(exchange, types)
-      else {
-        throw .pageNotFound
-      }
+          exchange, types) ?? OpenAPIV2Handler.response(exchange, types)
+      else { throw .pageNotFound }
       return .respond(response)
     }
   }

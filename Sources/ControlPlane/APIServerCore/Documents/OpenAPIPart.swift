@@ -45,8 +45,7 @@ struct OpenAPIPart: Sendable {
     let end: Bytes = form == .v2 ? "}}" : "}}}"
     return Bytes(
       joining: [Bytes(head)] + commaSeparated(parts.map(\.paths)) + [middle]
-        + commaSeparated(parts.map(\.schemas))
-        + [end])
+        + commaSeparated(parts.map(\.schemas)) + [end])
   }
 
   static func schemas(of types: [String], _ schemas: OpenAPISchemas) -> JSONObject {

@@ -100,8 +100,7 @@ extension HandlerAction {
   var releasesSeat: Bool {
     switch self {
     case .callShell(.call), .callShell(.usage), .callShell(.callAgents), .waitUntil, .watch,
-      .forward, .proxy, .delegate,
-      .page, .history, .awaitKeys:
+      .forward, .proxy, .delegate, .page, .history, .awaitKeys:
       true
     case .respond, .refresh, .wait, .commit, .read, .callShell, .list, .select: false
     }

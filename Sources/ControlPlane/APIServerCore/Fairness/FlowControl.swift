@@ -175,9 +175,8 @@ struct FlowControl: Sendable {
     let waiting = levelNames.filter { levels[$0]?.hasWaiting == true }
     guard
       let name = waiting.first(where: { levels[$0]?.hasOwnSeat == true })
-        ?? waiting.first(where: hasFreeSeat),
-      let id = levels[name]?.dequeue(), var ticket = tickets[id],
-      case .queued(_, let since) = ticket.state
+        ?? waiting.first(where: hasFreeSeat), let id = levels[name]?.dequeue(),
+      var ticket = tickets[id], case .queued(_, let since) = ticket.state
     else { return nil }
     levelNames = levelNames.filter { $0 != name } + [name]
     metrics[ticket.schema].waiting -= 1
@@ -225,8 +224,7 @@ struct FlowControl: Sendable {
     return FairWorkScheduler.ChargeTarget(
       level: ticket.schema.level,
       weight: settings?.isExempt == true
-        ? FairWorkScheduler.exemptWeight : max(1, settings?.shares ?? 1),
-      flow: ticket.flow)
+        ? FairWorkScheduler.exemptWeight : max(1, settings?.shares ?? 1), flow: ticket.flow)
   }
 
   var metricsText: String {

@@ -73,8 +73,7 @@ struct FlowMetrics: Sendable {
       (
         "current_executing_requests", "gauge", "Number of executing requests.",
         sampleLines(\.seated)
-      ),
-      ("current_executing_seats", "gauge", "Number of seats in use.", sampleLines(\.seated)),
+      ), ("current_executing_seats", "gauge", "Number of seats in use.", sampleLines(\.seated)),
       ("current_inqueue_requests", "gauge", "Number of queued requests.", sampleLines(\.waiting)),
       (
         "dispatched_requests_total", "counter", "Number of dispatched requests.",

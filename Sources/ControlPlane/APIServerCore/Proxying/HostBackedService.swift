@@ -18,8 +18,7 @@ enum HostBackedService {
     let exception = view[key(.configMap, of: service)]
     let parts = exception.map(CoreV1.ConfigMap.init)?.data[portName]?.split(byte: ":") ?? []
     guard parts.count == 2, let address = IPv4Address(String(parts[0])),
-      let port = UInt16(parts[1]),
-      !linkLocal.contains(address)
+      let port = UInt16(parts[1]), !linkLocal.contains(address)
     else { return nil }
     return (address.description, Int(port))
   }

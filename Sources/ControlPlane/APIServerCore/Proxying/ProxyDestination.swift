@@ -23,8 +23,7 @@ public struct ProxyDestination: Equatable, Sendable {
   /// metadata service.
   private static let forbiddenRanges = [
     "0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3",
-  ]
-  .compactMap(IPv4Range.init)
+  ].compactMap(IPv4Range.init)
 
   init(
     _ requested: RequestInfo.ResourceRequest, in view: ClusterView, random: inout PRNG

@@ -24,8 +24,7 @@ struct ContinueToken: Equatable, Sendable {
       let json = try? JSONValue(parsing: bytes, options: JSONOptions(limitsCombiningMarks: true))
     else { return nil }
     guard json["v"]?.string == Self.version, let revision = json["rv"]?.int64,
-      let last = json["after"]?.string, revision == -1 || revision > 0,
-      Self.isValidPosition(last)
+      let last = json["after"]?.string, revision == -1 || revision > 0, Self.isValidPosition(last)
     else { return nil }
     self.revision = revision > 0 ? revision : nil
     self.last = last

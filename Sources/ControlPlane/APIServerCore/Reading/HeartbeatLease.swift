@@ -18,8 +18,7 @@ enum HeartbeatLease {
     guard case .object(let key) = object.key, key.kind == .lease,
       key.namespace == ClusterView.nodeLeaseNamespace,
       CoordinationV1.Lease(object).spec.renewTime == nil,
-      let node = view[ObjectKey(.node, name: key.name)],
-      let renewTime = lastHeartbeat(node, now)
+      let node = view[ObjectKey(.node, name: key.name)], let renewTime = lastHeartbeat(node, now)
     else { return object }
     var lease = CoordinationV1.Lease(object)
     lease.spec.renewTime = renewTime

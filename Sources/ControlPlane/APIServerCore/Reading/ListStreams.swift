@@ -118,8 +118,7 @@ struct ListStreams: Sendable {
     queue.active.removeAll { $0.id == id }
     queue.waiting.removeAll { $0.id == id }
     let loads = queue.waiting.map { list in queue.active.count { $0.flow == list.flow } }
-    if queue.active.count < Self.bufferingCountMax,
-      let next = loads.min().flatMap(loads.firstIndex)
+    if queue.active.count < Self.bufferingCountMax, let next = loads.min().flatMap(loads.firstIndex)
     {
       unblocked.append(queue.waiting[next].id)
       queue.active.append(queue.waiting.remove(at: next))

@@ -95,8 +95,7 @@ enum ReadHandler {
       return .respond(
         representation.response(
           .ok, responseState(state, as: aspect, serving),
-          as: aspect == .scale ? Scale.kind : version,
-          now: serving.now))
+          as: aspect == .scale ? Scale.kind : version, now: serving.now))
     }
     let now = serving.now
     guard aspect == .scale || custom.definition.webhook != nil else {

@@ -56,16 +56,13 @@ struct SelectableFields: Sendable {
       Field("spec.nodeName", aliases: ["spec.host"]), Field("spec.restartPolicy"),
       Field("spec.schedulerName"), Field("spec.serviceAccountName"),
       Field("spec.hostNetwork", defaultValue: "false"), Field("status.phase"),
-      Field("status.podIP"),
-      Field("status.nominatedNodeName"),
-    ]),
-    "nodes": SelectableFields(fields: [Field("spec.unschedulable", defaultValue: "false")]),
+      Field("status.podIP"), Field("status.nominatedNodeName"),
+    ]), "nodes": SelectableFields(fields: [Field("spec.unschedulable", defaultValue: "false")]),
     "namespaces": SelectableFields(fields: [Field("status.phase")]),
     "secrets": SelectableFields(fields: [Field("type")]),
     "services": SelectableFields(fields: [Field("spec.clusterIP"), Field("spec.type")]),
     "replicationcontrollers": SelectableFields(fields: [Field("status.replicas", defaultValue: "0")]
-    ),
-    "replicasets": SelectableFields(fields: [Field("status.replicas", defaultValue: "0")]),
+    ), "replicasets": SelectableFields(fields: [Field("status.replicas", defaultValue: "0")]),
     "jobs": SelectableFields(fields: [
       Field("status.successful", at: "status.succeeded", defaultValue: "0")
     ]),

@@ -41,9 +41,7 @@ enum ResourceMetrics {
   ) throws(APIStatus) -> [StoredObject] {
     guard requested.name.isEmpty else {
       guard let object = view[ObjectKey(kind, namespace: requested.namespace, name: requested.name)]
-      else {
-        throw APIStatus(.notFound(kind, name: requested.name))
-      }
+      else { throw APIStatus(.notFound(kind, name: requested.name)) }
       return [object]
     }
     let selector = try ListOptions(target, of: kind, isWatch: false).selector

@@ -102,8 +102,7 @@ enum AccessReviewHandler {
     return [
       FieldError(
         path: "spec.resourceAttributes.namespace", type: .invalid,
-        value: GoStringFormatting.quoted(specified),
-        detail: "must match metadata.namespace")
+        value: GoStringFormatting.quoted(specified), detail: "must match metadata.namespace")
     ]
   }
 

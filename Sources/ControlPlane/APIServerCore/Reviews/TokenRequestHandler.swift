@@ -38,9 +38,8 @@ enum TokenRequestHandler {
     }
     let now = serving.now.milliseconds / 1000
     var claims = ServiceAccountClaims(
-      issuer: serving.settings.issuer, audiences: spec.audiences, from: now,
-      until: now + seconds, id: ObjectNames.generateUID(&context.random),
-      namespace: requested.namespace,
+      issuer: serving.settings.issuer, audiences: spec.audiences, from: now, until: now + seconds,
+      id: ObjectNames.generateUID(&context.random), namespace: requested.namespace,
       account: .init(account))
     let reference = spec.boundObjectRef
     if let reference { try bindClaims(&claims, to: reference, serving.view) }
@@ -139,8 +138,7 @@ enum TokenRequestHandler {
         409, "Conflict",
         "Operation cannot be fulfilled on \(kindName) \(GoStringFormatting.quoted(name)): the UID in the bound "
           + "object reference (\(uid)) does not match the UID in record. The object might have "
-          + "been deleted and then recreated",
-        APIStatus.Details(name: name, kind: kindName))
+          + "been deleted and then recreated", APIStatus.Details(name: name, kind: kindName))
     }
   }
 

@@ -55,8 +55,7 @@ public struct AgentResponse: RelayedResponse {
     default:
       APIStatus(
         Int(code.rawValue), "",
-        "the node agent responded with status \(code.rawValue): \(errorBody)",
-        APIStatus.Details())
+        "the node agent responded with status \(code.rawValue): \(errorBody)", APIStatus.Details())
     }
   }
 }

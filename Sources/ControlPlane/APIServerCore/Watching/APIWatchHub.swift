@@ -242,8 +242,7 @@ struct APIWatchHub: Sendable {
     let type: WatchEventType = was && isNow ? .modified : isNow ? .added : .deleted
     let frame = frames.frame(
       type, number, objectState(version), style: watcher.style, columns: needsColumns(slot),
-      now: now.wall
-    )
+      now: now.wall)
     effects.append(.body(watcher.id, frame, isLast: false))
   }
 

@@ -135,8 +135,7 @@ extension WriteRequest {
       }
       deletion.objects += zip(batch, states).filter {
         options.selector.fields.matchesCustomFields($1)
-      }
-      .map(\.0)
+      }.map(\.0)
       deletion.unfiltered = deletion.unfiltered.dropFirst(batch.count)
     }
     return nil

@@ -164,9 +164,7 @@ struct RequestBodyDecoder {
   ) throws(APIStatus) -> DecodedObject {
     guard let type = Schema.kubernetes.type(of: kind) else { throw .noSuchPath }
     let normalized: NormalizedObject
-    do throws(SchemaProblem) {
-      normalized = try NormalizedObject(object, type)
-    } catch {
+    do throws(SchemaProblem) { normalized = try NormalizedObject(object, type) } catch {
       throw decodeError(kind.name, kind.version, error.kubernetesText)
     }
     let decoded = DecodedObject(object: normalized.object, warnings: [])
@@ -219,8 +217,7 @@ struct RequestBodyDecoder {
     let strictErrors = (found.repeatedKeys.error.map { [$0] } ?? []) + strictErrors
     guard !strictErrors.isEmpty else { return DecodedObject(object: object, warnings: []) }
     throw decodeError(
-      kind.name, kind.version,
-      "strict decoding error: " + strictErrors.joined(separator: ", "))
+      kind.name, kind.version, "strict decoding error: " + strictErrors.joined(separator: ", "))
   }
 
   // MARK: - Errors (apiserver transformDecodeError)

@@ -47,8 +47,7 @@ struct StrictFieldChecker {
   /// Returns the errors of an object whose original text is not available. The errors are ordered
   /// by member name, because Kubernetes re-encodes such an object with sorted members.
   static func errors(in object: JSONObject, type: TypeSchema) -> [String] {
-    errors(
-      in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))
+    errors(in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))
   }
 
   private init(text: [UInt8], isPatch: Bool) {

@@ -26,8 +26,7 @@ enum UnsupportedFields {
       [
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "fc", "flexVolume",
         "gcePersistentDisk", "iscsi", "portworxVolume", "vsphereVolume",
-      ].map { "volumes[].\($0)" },
-      blocksPod + "; use a CSI driver")
+      ].map { "volumes[].\($0)" }, blocksPod + "; use a CSI driver")
     + rows(
       [
         "schedulingGroup", "volumes[].projected.sources[].clusterTrustBundle",

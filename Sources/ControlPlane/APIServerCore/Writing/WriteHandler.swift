@@ -29,9 +29,7 @@ enum WriteHandler {
       target: target, representation: representation, serving: serving, context: context)
     try write.prepareAdmission(&exchange)
     defer { exchange.record(write.context.admission.notes) }
-    do {
-      return try dispatch(of: &write, &exchange)
-    } catch {
+    do { return try dispatch(of: &write, &exchange) } catch {
       guard let pendingWebhook = write.pendingWebhook else { throw error }
       return try exchange.handleRejection(after: pendingWebhook, serving, random: &context.random)
     }
@@ -67,8 +65,7 @@ enum WriteHandler {
   /// POST to `bindings`: the body names the pod.
   private static func handleBinding(
     _ requested: RequestInfo.ResourceRequest, _ exchange: inout RequestState,
-    _ serving: ServerContext,
-    _ context: inout PlanContext
+    _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .create, requested.name.isEmpty, !requested.namespace.isEmpty else {
       throw .methodNotAllowed

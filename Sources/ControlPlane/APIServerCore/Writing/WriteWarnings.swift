@@ -89,8 +89,7 @@ public enum WriteWarnings {
       }
     }
     return pod.leading + AddressWarnings.podWarnings(spec, at: fieldPath) + containers
-      + pod.trailing
-      + UnsupportedFields.warnings(inPod: spec.json, at: fieldPath)
+      + pod.trailing + UnsupportedFields.warnings(inPod: spec.json, at: fieldPath)
   }
 
   // MARK: - Other kinds

@@ -86,9 +86,7 @@ extension WriteRequest {
       throw invalidPatch(patch.valueForErrorMessage(patched), kindError)
     }
     let normalized: NormalizedObject
-    do throws(SchemaProblem) {
-      normalized = try NormalizedObject(object, type)
-    } catch {
+    do throws(SchemaProblem) { normalized = try NormalizedObject(object, type) } catch {
       throw invalidPatch(patch.valueForErrorMessage(patched), error.kubernetesText)
     }
     let isExact = normalized.unknownFields.isEmpty
@@ -118,7 +116,6 @@ extension WriteRequest {
     let none = Kind(group: "", version: "", name: "", plural: "", isNamespaced: false)
     return APIStatus(
       .invalid(
-        none, name: "",
-        [FieldError(path: "patch", type: .invalid, value: value, detail: reason)]))
+        none, name: "", [FieldError(path: "patch", type: .invalid, value: value, detail: reason)]))
   }
 }

@@ -87,7 +87,6 @@ extension HistoryLog {
   /// this is the end of the gap, because the version that was current at the purge is unknown.
   func firstKnownRevision(of purge: PurgeRequest) -> Int64 {
     manifest.commonGaps.first { $0.cause == .missed && $0.containsRevision(purge.revision) }?
-      .through
-      ?? purge.revision
+      .through ?? purge.revision
   }
 }

@@ -85,8 +85,7 @@ extension HistoryRecorder {
     case .records:
       let page = try log.backfillPage(
         after: try reader.integerParameter("after") ?? 0,
-        through: try reader.integerParameter("through") ?? 0,
-        bytes: settings.segmentBytes)
+        through: try reader.integerParameter("through") ?? 0, bytes: settings.segmentBytes)
       return APIResponse(.ok, ["content-type": "application/octet-stream"], body: page.encoded)
     }
   }

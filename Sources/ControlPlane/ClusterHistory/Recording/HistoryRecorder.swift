@@ -72,8 +72,7 @@ public struct HistoryRecorder {
   /// `secret` becomes the encryption key if the store has none yet.
   public init(
     _ settings: HistorySettings, disk: any Disk, secret: Bytes, entropy: UInt64,
-    at start: ClockReading,
-    makeKey: @escaping (Bytes) -> (any EncryptionKey)?
+    at start: ClockReading, makeKey: @escaping (Bytes) -> (any EncryptionKey)?
   ) {
     (self.settings, self.disk, self.makeKey, now) = (settings, disk, makeKey, start)
     (shared, random) = (SharedHistoryKeys(secret: secret), PRNG(seed: entropy))
@@ -109,8 +108,7 @@ public struct HistoryRecorder {
       try record(delivery)
     case (.store(.completed(let id, let result)), .opening(let call)) where id == call:
       try openLog(result)
-    case (.store(.completed(let id, let result)), .listing(let call, let revision))
-    where id == call:
+    case (.store(.completed(let id, let result)), .listing(let call, let revision)) where id == call:
       try continueList(at: revision, result)
     case (.store(let event), _):
       handleSharedKeys(event)

@@ -25,8 +25,7 @@ public enum Defaults {
   }
 
   /// Edits a member that is an object. If `body` changes nothing, returns false and copies nothing.
-  @discardableResult
-  static func editMember(
+  @discardableResult static func editMember(
     _ name: String, of object: inout JSONObject, _ body: (inout JSONObject) -> Bool
   ) -> Bool {
     guard case .object(var nested)? = object[name], body(&nested) else { return false }

@@ -29,8 +29,7 @@ enum Quantities {
 
 extension ResourceList {
   /// Appends the entries of `defaults` whose names are not in this list, and returns those names.
-  @discardableResult
-  mutating func addMissing(from defaults: ResourceList) -> [String] {
+  @discardableResult mutating func addMissing(from defaults: ResourceList) -> [String] {
     let missing = defaults.json.members.filter { json[$0.name] == nil }
     for member in missing { json[member.name] = member.value }
     return missing.map(\.name)

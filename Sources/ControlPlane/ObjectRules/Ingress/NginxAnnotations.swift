@@ -146,8 +146,7 @@ public struct NginxAnnotations {
       (
         "allow-methods",
         readTokenList("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"
-      ),
-      ("allow-headers", readTokenList("cors-allow-headers") ?? defaultHeaders),
+      ), ("allow-headers", readTokenList("cors-allow-headers") ?? defaultHeaders),
       ("expose-headers", readTokenList("cors-expose-headers")),
       ("allow-credentials", reader.readBool("cors-allow-credentials") == false ? nil : "true"),
       (
@@ -222,8 +221,7 @@ public struct NginxAnnotations {
       ages.first.map { "; Max-Age=\($0)" }, readCookieAttribute("domain").map { "; Domain=\($0)" },
       reader.readChoice("session-cookie-samesite", ["None", "Lax", "Strict"]).map {
         "; SameSite=\($0)"
-      },
-      reader.readBool("session-cookie-secure") == true ? "; Secure" : nil,
+      }, reader.readBool("session-cookie-secure") == true ? "; Secure" : nil,
     ]
     let name = reader.readText(
       "session-cookie-name", "a cookie name", where: RouteFilter.isHTTPToken)

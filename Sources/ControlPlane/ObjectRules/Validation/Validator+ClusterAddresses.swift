@@ -90,8 +90,7 @@ public struct ServiceSpecFields {
 
   public var needsAddress: Bool { type != "ExternalName" }
   public var needsNodePorts: Bool {
-    type == "NodePort"
-      || type == "LoadBalancer" && fields.allocateLoadBalancerNodePorts != false
+    type == "NodePort" || type == "LoadBalancer" && fields.allocateLoadBalancerNodePorts != false
   }
   public var needsHealthPort: Bool {
     type == "LoadBalancer" && fields.externalTrafficPolicy == "Local"

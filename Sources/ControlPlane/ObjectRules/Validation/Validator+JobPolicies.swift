@@ -41,8 +41,7 @@ extension Validator {
     if let failed, let completions, failed > completions {
       invalid("maxFailedIndexes", failed, "must be less than or equal to completions")
     }
-    guard let completions, completions > Self.completionsSoftMax,
-      spec.backoffLimitPerIndex != nil
+    guard let completions, completions > Self.completionsSoftMax, spec.backoffLimitPerIndex != nil
     else { return }
     if failed == nil {
       required(

@@ -79,8 +79,7 @@ extension Validator {
     let found = controllers.prefix(2).map { "\($0.kind)/\($0.name)" }
     report(
       .invalid, "ownerReferences",
-      value: "[]v1.OwnerReference{"
-        + owners.map { $0.value.text() }.joined(separator: ", ") + "}",
+      value: "[]v1.OwnerReference{" + owners.map { $0.value.text() }.joined(separator: ", ") + "}",
       "Only one reference can have Controller set to true. Found \"true\" in references for "
         + found.joined(separator: " and "))
   }

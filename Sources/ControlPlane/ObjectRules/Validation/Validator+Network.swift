@@ -37,8 +37,7 @@ extension Validator {
   }
 
   private static func hostErrors(_ host: String) -> [String] {
-    host.contains("*")
-      ? NameSyntax.validateWildcard(host) : NameSyntax.validateSubdomain(host)
+    host.contains("*") ? NameSyntax.validateWildcard(host) : NameSyntax.validateSubdomain(host)
   }
 
   private mutating func validateIngressRule(_ rule: NetworkingV1.IngressRule) {
@@ -107,8 +106,7 @@ extension Validator {
       } else if controller.utf8.count > 250 {
         validator.report(.tooLong, "controller", "may not be more than 250 bytes")
       } else {
-        validator.invalid(
-          "controller", controller, NameSyntax.validateDomainPath(controller))
+        validator.invalid("controller", controller, NameSyntax.validateDomainPath(controller))
       }
       validator.ifObject("parameters", of: spec) { validator, parameters in
         validator.validateTypedReference(parameters)

@@ -175,9 +175,7 @@ extension Validator {
       validator.validatePodSpec(spec, isTemplate: false)
       validator.validateTrimmedImages(of: spec)
       validator.forEach("volumes", spec.volumes) { validator, volume in
-        guard let image = volume.image, (image["reference"]?.string ?? "").isEmpty else {
-          return
-        }
+        guard let image = volume.image, (image["reference"]?.string ?? "").isEmpty else { return }
         validator.required("image.reference")
       }
     }

@@ -217,8 +217,7 @@ extension Validator {
         spec.fields.loadBalancerClass != before.fields.loadBalancerClass
       {
         validator.invalid(
-          "loadBalancerClass", spec.fields.loadBalancerClass ?? "",
-          "may not change once set")
+          "loadBalancerClass", spec.fields.loadBalancerClass ?? "", "may not change once set")
       }
       // Kubernetes validates this twice for an update.
       validator.validateLoadBalancerClass(spec)

@@ -38,8 +38,7 @@ extension Validator {
         validator.validateContainer(.init(container.json), volumes: volumes)
         let name = container.name
         if !name.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
-        if !container.targetContainerName.isEmpty,
-          !targets.contains(container.targetContainerName)
+        if !container.targetContainerName.isEmpty, !targets.contains(container.targetContainerName)
         {
           validator.report(
             .notFound, "targetContainerName",

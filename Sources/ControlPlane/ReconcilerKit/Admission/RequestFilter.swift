@@ -37,8 +37,7 @@ public struct RequestFilter: Sendable {
         ($0.plural == "*" || $0.plural == version.plural)
           && ($0.subresource == "*" || $0.subresource == request.subresource)
       } && Self.isListed(request.operation.rawValue, operations)
-        && Self.isListed(version.group, groups)
-        && Self.isListed(version.version, versions)
+        && Self.isListed(version.group, groups) && Self.isListed(version.version, versions)
         && (scope == "*" || scope == (version.isNamespaced ? "Namespaced" : "Cluster"))
         && (names.isEmpty || names.contains(request.name))
     }

@@ -80,9 +80,7 @@ public struct AutoscalerReconciler: Reconciler {
       CustomMetric($0, of: target.usageRequest, in: view)?.path
     }
     guard let usage = decision.needsUsage ? recentUsage(for: request, context) : .measured([])
-    else {
-      return .requestingUsage(request)
-    }
+    else { return .requestingUsage(request) }
     let steps = decision.planScalingSteps(by: usage, in: view)
     savedState.history = (target.object.meta.uid, decision.history)
     context.savedState = savedState

@@ -68,7 +68,6 @@ struct AutoscalerReport {
   private func warningEventSteps(in view: ClusterView) -> [Step] {
     warnings.map {
       PlannedEvent(regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message)
-    }
-    .filter { $0.isUnrecorded(in: view) }.map { Step([], event: $0) }
+    }.filter { $0.isUnrecorded(in: view) }.map { Step([], event: $0) }
   }
 }

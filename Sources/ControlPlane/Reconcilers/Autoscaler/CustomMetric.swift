@@ -50,9 +50,7 @@ struct CustomMetric {
 
   func milliValues(in outcome: UsageResponse.Outcome) throws(AutoscalerFailure) -> [String: Int128]
   {
-    do throws(MetricSource.Failure) {
-      return try source.get().milliValues(in: outcome)
-    } catch {
+    do throws(MetricSource.Failure) { return try source.get().milliValues(in: outcome) } catch {
       throw makeFetchFailure(error.text)
     }
   }

@@ -37,9 +37,7 @@ struct ScalingHistory: Sendable {
 
   /// Returns the range of sizes that the scaling rate limits allow now.
   func allowedReplicaRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime)
-    -> ClosedRange<
-      Int64
-    >
+    -> ClosedRange<Int64>
   {
     guard spec.hasBehavior else { return 0...max(2 * current, 4) }
     func past(_ period: Duration) -> Int64 {

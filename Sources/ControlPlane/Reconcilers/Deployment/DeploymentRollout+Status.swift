@@ -178,8 +178,7 @@ extension DeploymentRollout {
           Self.progressing, "True", "NewReplicaSetAvailable",
           "\(subject) has successfully progressed."), at: now)
     } else if counts.updated > last.updated
-      || counts.replicas - counts.updated < last.replicas - last.updated
-      || hasMoreReadyPods
+      || counts.replicas - counts.updated < last.replicas - last.updated || hasMoreReadyPods
     {
       conditions.update(
         .init(Self.progressing, "True", "ReplicaSetUpdated", "\(subject) is progressing."),

@@ -137,9 +137,7 @@ struct DeploymentRollout {
 
   /// Returns the step that scales a set and updates its size annotations, or nil if both are up to
   /// date.
-  func scaleStep(
-    _ set: OwnedReplicaSet, to replicas: Int64, guards: [Guard] = []
-  ) -> Step? {
+  func scaleStep(_ set: OwnedReplicaSet, to replicas: Int64, guards: [Guard] = []) -> Step? {
     let hasSize = set.replicas == replicas
     guard !hasSize || set.desired != spec.replicas || set.maxAtDesired != spec.podsMax else {
       return nil

@@ -88,8 +88,7 @@ enum DeploymentAnnotation {
   static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
     RestartOnChangeReconciler.digestsAnnotation, ReplicaOverride.annotation,
-    DeletionProtection.annotation,
-    "kubectl.kubernetes.io/last-applied-configuration",
+    DeletionProtection.annotation, "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]
 }

@@ -16,9 +16,7 @@ struct ResourceClaim {
   /// Returns the claim of a pod's entry, or the reason why the pod cannot use it.
   static func findUsableClaim(
     _ entry: PodResourceClaim, of pod: StoredObject, read: (ObjectKey) -> StoredObject?
-  )
-    throws(UnschedulableError) -> ResourceClaim
-  {
+  ) throws(UnschedulableError) -> ResourceClaim {
     guard let name = entry.claim else {
       throw UnschedulableError(
         message:
@@ -26,9 +24,7 @@ struct ResourceClaim {
     }
     guard
       let object = PodConfigSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
-    else {
-      throw UnschedulableError(message: "resourceclaim \"\(name)\" not found")
-    }
+    else { throw UnschedulableError(message: "resourceclaim \"\(name)\" not found") }
     let claim = ResourceClaim(object)
     if let reason = claim.unusableReason(to: pod, as: entry) {
       throw UnschedulableError(message: "resourceclaim \"\(name)\" \(reason)")

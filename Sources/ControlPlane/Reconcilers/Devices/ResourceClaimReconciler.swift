@@ -66,9 +66,7 @@ public struct ResourceClaimReconciler: Reconciler {
   /// Plans one step for the first claim entry that needs one. Each write triggers another plan.
   private static func planMissingClaim(
     for pod: StoredObject, in view: ClusterView, _ random: inout PRNG
-  )
-    -> ReconcilePlan
-  {
+  ) -> ReconcilePlan {
     guard let info = pod.pod, !info.isTerminal, !pod.meta.isBeingDeleted else { return .nothing }
     for entry in info.resourceClaims {
       let key = entry.claim.flatMap {
@@ -86,8 +84,7 @@ public struct ResourceClaimReconciler: Reconciler {
       }
       guard
         let template = PodConfigSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace)
-          .flatMap(
-            { view[$0] })
+          .flatMap({ view[$0] })
       else {
         return planFailureEvent(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
       }

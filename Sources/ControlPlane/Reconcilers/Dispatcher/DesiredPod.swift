@@ -122,8 +122,7 @@ struct DesiredPod {
   private mutating func podSecurityLevel() -> JSONValue? {
     readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(
       in: view
-    ).map(
-      JSONValue.string)
+    ).map(JSONValue.string)
   }
 
   /// Reads an object, and adds a guard that it is unchanged, or still absent, in the store.
@@ -166,8 +165,7 @@ struct DesiredPod {
   private mutating func volumeClaimsField(previous: JSONObject) -> JSONValue? {
     var claims = previous
     var remaining = Self.claimsPerStepMax
-    for name in pod.pod?.claims ?? []
-    where remaining > 0 && previous[name]?["volume"] == nil {
+    for name in pod.pod?.claims ?? [] where remaining > 0 && previous[name]?["volume"] == nil {
       let before = guards
       claims[name] = volumeClaimEntry(name)
       if claims[name] == previous[name] { guards = before } else { remaining -= 1 }

@@ -140,9 +140,7 @@ public struct DisruptionReconciler: Reconciler {
 
   private static func statusEvent(
     on budget: StoredObject, pods: [StoredObject], _ counts: BudgetPodCounts
-  )
-    -> PlannedEvent?
-  {
+  ) -> PlannedEvent? {
     if pods.isEmpty {
       return PlannedEvent(regarding: budget, reason: "NoPods", message: "No matching pods found")
     }

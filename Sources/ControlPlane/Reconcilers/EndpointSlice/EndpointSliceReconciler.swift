@@ -58,8 +58,7 @@ public struct EndpointSliceReconciler: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard case .key(let serviceKey) = key, let service = view[serviceKey],
-      !service.meta.isBeingDeleted,
-      service.objectKey?.kind == .service
+      !service.meta.isBeingDeleted, service.objectKey?.kind == .service
     else { return .nothing }
     let all = Self.slices(of: service, in: view)
     let own = all.filter { $0.meta.labels[Self.managerLabel] == Self.manager }

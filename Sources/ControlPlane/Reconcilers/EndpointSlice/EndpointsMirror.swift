@@ -58,8 +58,7 @@ public struct EndpointsMirror: Reconciler {
         object: endpoints, key: key, labels: labels, manager: Self.manager)
       steps += EndpointSlicePacker(
         owner, family: family, slices: Array(slices), desired: desiredEndpoints
-      )
-      .sliceWriteSteps(random: &context.random)
+      ).sliceWriteSteps(random: &context.random)
     }
     return ReconcilePlan(steps)
   }

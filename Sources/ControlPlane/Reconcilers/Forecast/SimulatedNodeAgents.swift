@@ -31,9 +31,7 @@ struct SimulatedNodeAgents {
 
   private mutating func responseIntent(
     for object: StoredObject, in view: ClusterView, now: WallTime
-  )
-    -> WriteIntent?
-  {
+  ) -> WriteIntent? {
     if case .desiredVolume(let node, let name) = object.key {
       let isDeleted = DesiredVolumeState(object.json)?.deletesData == true
       let outcome: VolumeOutcome = isDeleted ? .deleted : .ready(path: "/\(name)")

@@ -61,8 +61,7 @@ struct GatewayListener {
   }
 
   private func resolveCertificate(_ reference: JSONValue?, in view: ClusterView)
-    throws(GatewayProblem)
-    -> IngressRecord.Certificate
+    throws(GatewayProblem) -> IngressRecord.Certificate
   {
     guard let reference, let key = GatewayAPI.referencedKey(reference, of: .secret, from: namespace)
     else {

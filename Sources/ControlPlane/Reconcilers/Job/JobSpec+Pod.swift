@@ -36,8 +36,7 @@ extension JobSpec {
     let prefix = String(job.meta.name.prefix(Self.prefixBytesMax - suffix.count)) + suffix
     var pod = template.makePod(
       named: ObjectNames.generateName(prefix, &random), of: job, generateName: prefix,
-      labels: labels,
-      annotations: annotations)
+      labels: labels, annotations: annotations)
     pod.spec.hostname = "\(job.meta.name)-\(index)"
     pod.spec.initContainers = pod.spec.initContainers.map(Self.withIndexVariable)
     pod.spec.containers = pod.spec.containers.map(Self.withIndexVariable)

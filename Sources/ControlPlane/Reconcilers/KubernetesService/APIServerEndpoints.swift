@@ -112,8 +112,7 @@ struct APIServerEndpoints {
   /// alike.
   private static func sliceFields(_ group: PortGroup) -> KeyValuePairs<String, JSONValue> {
     let isIPv6 = group.servers.first?.address.contains(":") == true
-    let endpoints = group.servers.filter { $0.address.contains(":") == isIPv6 }.map {
-      server in
+    let endpoints = group.servers.filter { $0.address.contains(":") == isIPv6 }.map { server in
       DiscoveryV1.Endpoint {
         ($0.addresses, $0.conditions.ready, $0.nodeName) = ([server.address], true, server.node)
       }.value

@@ -22,9 +22,7 @@ public struct KubernetesServiceReconciler: Reconciler {
 
   /// `ranges` must match those used to allocate Service addresses: this Service gets the first
   /// address. `endpoints` lists the API servers. If it is empty, no endpoints are written.
-  public init(
-    ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerInfo.Endpoint] = []
-  ) {
+  public init(ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerInfo.Endpoint] = []) {
     address = ranges.apiServerAddress
     self.endpoints = endpoints
   }

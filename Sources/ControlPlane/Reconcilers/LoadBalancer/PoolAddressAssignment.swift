@@ -23,9 +23,7 @@ struct PoolAddressAssignment {
     var addresses: [IPAddress] = []
     var failures: [AllocationFailure] = []
     for family in families {
-      do {
-        addresses.append(try chooseAddress(of: family))
-      } catch {
+      do { addresses.append(try chooseAddress(of: family)) } catch {
         failures.append(error)
         // An invalid `loadBalancerIP` must not make a Service lose its current address.
         if let current = currentAddress(family) { addresses.append(current) }

@@ -58,8 +58,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     guard let first = desired.first else {
       return ReconcilePlan(
         Self.recordUpdateSteps(for: stale, in: view)
-          + Self.recordUpdateSteps(for: records.filter { !$0.isPolicy }, in: view)
-      )
+          + Self.recordUpdateSteps(for: records.filter { !$0.isPolicy }, in: view))
     }
     // Pods and namespaces may lack a record even if a policy is published, if they were created
     // while the only policy was deleted and recreated.
@@ -149,8 +148,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     }
     let nodes = view.firstMembers(nodesNamedMax + 1, of: .reportsWithoutPolicies) {
       nodeName(of: $0) != nil
-    }
-    .compactMap(nodeName)
+    }.compactMap(nodeName)
     guard !nodes.isEmpty else { return nil }
     let named = nodes.prefix(nodesNamedMax).joined(separator: ", ")
     return "Keelson does not enforce this policy on \(named)"

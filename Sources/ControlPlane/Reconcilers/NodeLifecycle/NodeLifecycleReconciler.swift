@@ -92,8 +92,7 @@ public struct NodeLifecycleReconciler: Reconciler {
     let session = NodeLiveness(of: node, key.name, in: view, now: context.now)
     let sync = NodeObjectUpdate(
       node: node, report: report, liveness: session,
-      isDisrupted: Self.unresponsiveNodesOverThreshold(view) > 0,
-      now: context.now)
+      isDisrupted: Self.unresponsiveNodesOverThreshold(view) > 0, now: context.now)
     // Remove a stale taint first. If the status changed first, a new outage would keep the old
     // taint's time and evict pods too early.
     if sync.hasStaleTaint, let step = sync.taintsStep { return ReconcilePlan([step]) }

@@ -107,9 +107,7 @@ public struct PodGarbageCollector: Reconciler {
   /// stored in the pod's DisruptionTarget condition, so that it survives a leader change.
   private func planOrphanDeletion(
     _ pod: StoredObject, on node: String, in view: ClusterView, now: WallTime
-  )
-    -> ReconcilePlan
-  {
+  ) -> ReconcilePlan {
     let guards: [Guard] = [
       .absent(.object(ObjectKey(.node, name: node))),
       view[.actualNode(node)].map(Guard.unchanged) ?? .absent(.actualNode(node)),

@@ -78,14 +78,11 @@ struct PodFailureEvents {
 
   private func waitingErrorEvent(
     of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?
-  )
-    -> PlannedEvent?
-  {
+  ) -> PlannedEvent? {
     guard let waiting = container.state.waiting else { return nil }
     let (name, reason) = (container.name, waiting.reason)
     guard !name.isEmpty, !Self.normalReasons.contains(reason),
-      !Self.reportedByNode.contains(reason),
-      before?.state.waiting?.reason != reason
+      !Self.reportedByNode.contains(reason), before?.state.waiting?.reason != reason
     else { return nil }
     // An error that applies to the whole pod gets one Event for the pod, not one for each
     // container.

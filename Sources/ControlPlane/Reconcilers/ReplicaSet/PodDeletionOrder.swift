@@ -56,8 +56,7 @@ struct PodDeletionOrder {
         object.meta.annotations["controller.kubernetes.io/pod-deletion-cost"]),
       relatedPodCount: related[node] ?? 0, readyFor: log2Age(since: pod?.readySince, now),
       restarts: CoreV1.Pod(object).status.containerStatuses.map(\.restartCount).max() ?? 0,
-      age: log2Age(since: object.meta.creationTime, now),
-      uid: object.meta.uid)
+      age: log2Age(since: object.meta.creationTime, now), uid: object.meta.uid)
   }
 
   private static func precedes(_ left: Rank, _ right: Rank) -> Bool {

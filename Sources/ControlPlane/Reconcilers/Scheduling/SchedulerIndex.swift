@@ -146,8 +146,7 @@ struct SchedulerIndex: ViewIndex {
         verdicts += round.snapshot.nodes.count
       } else if let delay = pods.compactMap({
         provisioning.remainingDelay(of: $0, now: round.context.now)
-      })
-      .max() {
+      }).max() {
         plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
       } else {
         plan.steps += steps

@@ -84,8 +84,7 @@ public struct FlowControlReconciler: Reconciler {
     updated.status.conditions.set(
       .init(
         "Dangling", exists ? "False" : "True", exists ? "Found" : "NotFound",
-        text + (exists ? "and it exists" : "but there is no such object")),
-      at: context.now)
+        text + (exists ? "and it exists" : "but there is no such object")), at: context.now)
     if updated.json == schema.json { return .nothing }
     return ReconcilePlan([Step([.updateStatus(from: schema, to: updated.json)])])
   }

@@ -102,8 +102,7 @@ struct VolumeClaim {
   /// Returns an error if the claim has the name of one of the pod's ephemeral volumes, but is not
   /// owned by the pod.
   func ownershipError(forPod pod: StoredObject) -> String? {
-    guard meta.controller?.uid != pod.meta.uid,
-      EphemeralVolume.isEphemeralClaim(key, of: pod)
+    guard meta.controller?.uid != pod.meta.uid, EphemeralVolume.isEphemeralClaim(key, of: pod)
     else { return nil }
     return "PVC \(key.namespace)/\(key.name) was not created for pod "
       + "\(key.namespace)/\(pod.meta.name) (pod is not owner)"

@@ -13,9 +13,7 @@ struct ContainerStatusReport {
   static func containerReports(of pod: StoredObject) -> [ContainerStatusReport] {
     func makeReports(
       _ statuses: [CoreV1.ContainerStatus], _ specs: [CoreV1.Container], isInit: Bool
-    )
-      -> [ContainerStatusReport]
-    {
+    ) -> [ContainerStatusReport] {
       statuses.map { status in
         ContainerStatusReport(
           pod: pod, status: status, spec: specs.first { $0.name == status.name }, isInit: isInit)

@@ -28,8 +28,7 @@ extension Explainer {
     let state =
       formattedAge(since: start).map { "has been terminating for \($0)" } ?? "is terminating"
     return explainDeletionBlocker(on: object, visited: visited.union([object.key]))
-      .prependingEffect(
-        "\(object.title) \(state)")
+      .prependingEffect("\(object.title) \(state)")
   }
 
   private func explainDeletionBlocker(on object: StoredObject, visited: Set<StoreKey>)

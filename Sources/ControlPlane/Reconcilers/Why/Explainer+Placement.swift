@@ -55,9 +55,7 @@ extension Explainer {
         "it has the scheduling gate \(formatList(gates))",
         suggestion: "it will be scheduled when spec.schedulingGates is empty")
     }
-    do {
-      _ = try DeviceAllocationTracker(view).makeDeviceFilter(for: pod)
-    } catch {
+    do { _ = try DeviceAllocationTracker(view).makeDeviceFilter(for: pod) } catch {
       return Explanation(error.message)
     }
     if let group = PodGroup(pod.meta) {

@@ -34,9 +34,7 @@ public struct Explainer {
 
   /// A nil namespace means all namespaces.
   public static func requiredCollections(for object: StoredObject, types: APITypes = APITypes())
-    -> [(
-      kind: Kind, namespace: String?
-    )]
+    -> [(kind: Kind, namespace: String?)]
   {
     let clusterWideKinds: [Kind] = [
       .namespace, .node, .pod, .replicaSet, .deployment, .statefulSet, .replicationController,

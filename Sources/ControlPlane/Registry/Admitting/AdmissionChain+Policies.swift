@@ -108,9 +108,7 @@ extension AdmissionChain {
         throw Self.delegationError(of: policy)
       }
       let found: [StoredObject?]
-      do {
-        found = try resolveParams(of: paramKind, binding.params)
-      } catch {
+      do { found = try resolveParams(of: paramKind, binding.params) } catch {
         decisions.recordMisconfiguration(policy, binding, error.text)
         continue
       }

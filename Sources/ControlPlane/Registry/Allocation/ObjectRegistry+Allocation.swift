@@ -103,8 +103,7 @@ struct ServiceAllocator {
 
   init(
     ranges: ServiceRanges, key: ObjectKey, spec: CoreV1.ServiceSpec, previous: ServiceAllocations,
-    isNew: Bool,
-    view: ClusterView
+    isNew: Bool, view: ClusterView
   ) {
     self.ranges = ranges
     self.key = key
@@ -151,9 +150,7 @@ struct ServiceAllocator {
   // MARK: - Addresses
 
   /// Validates the requested addresses, and allocates one for each remaining family.
-  private mutating func allocateAddresses(
-    _ random: inout PRNG
-  ) throws(Rejection) -> [FieldError] {
+  private mutating func allocateAddresses(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
     let read = ServiceSpecFields(spec.json)
     guard read.needsAddress, !read.isHeadless else { return [] }
     var addresses = spec.clusterIPs
@@ -195,9 +192,7 @@ struct ServiceAllocator {
 
   // MARK: - Ports
 
-  private mutating func allocateNodePorts(
-    _ random: inout PRNG
-  ) throws(Rejection) -> [FieldError] {
+  private mutating func allocateNodePorts(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
     let read = ServiceSpecFields(spec.json)
     var errors: [FieldError] = []
     var own = Set(ServiceAllocations(spec).ports)

@@ -30,9 +30,7 @@ extension ManifestApplyPlanner {
     _ name: String, in view: inout ClusterView, at revision: Int64, _ context: PlanContext
   ) {
     guard let transaction = establishTransaction(of: name, in: view, context) else { return }
-    do throws(ClusterView.CompareFailure) {
-      try view.apply(transaction, at: revision)
-    } catch {
+    do throws(ClusterView.CompareFailure) { try view.apply(transaction, at: revision) } catch {
       preconditionFailure("a Txn does not fit the view that it was made from")
     }
   }

@@ -199,9 +199,7 @@ public struct ManifestApplyPlanner: Sendable {
         continue
       }
       revision += 1
-      do throws(ClusterView.CompareFailure) {
-        try view.apply(transaction, at: revision)
-      } catch {
+      do throws(ClusterView.CompareFailure) { try view.apply(transaction, at: revision) } catch {
         preconditionFailure("a Txn does not fit the view that it was made from")
       }
       if manifest.kind == .customResourceDefinition {

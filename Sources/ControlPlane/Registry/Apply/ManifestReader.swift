@@ -112,9 +112,8 @@ public struct ManifestReader: Sendable {
   private mutating func recordUnknownKind(
     _ apiVersion: String, _ kind: String, _ source: Manifest.SourceText
   ) {
-    if let index = unknownKinds.firstIndex(where: {
-      $0.apiVersion == apiVersion && $0.name == kind
-    }) {
+    if let index = unknownKinds.firstIndex(where: { $0.apiVersion == apiVersion && $0.name == kind }
+    ) {
       return unknownKinds[index].count += 1
     }
     unknownKinds.append(UnknownKind(apiVersion: apiVersion, name: kind, source))
@@ -137,9 +136,8 @@ public struct ManifestReader: Sendable {
       switch problem.reason {
       case .unknownField(let path):
         problems.append(
-          ManifestProblem(
-            file: source.file, position: position, text: "unknown field \"\(path)\""
-          ).withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
+          ManifestProblem(file: source.file, position: position, text: "unknown field \"\(path)\"")
+            .withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
       case .wrongType, .malformed:
         problems.append(
           ManifestProblem(

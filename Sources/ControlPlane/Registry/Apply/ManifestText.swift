@@ -89,9 +89,7 @@ struct ManifestText: Sendable {
 
   /// Finds the cause of an invalid value, searching to its last line. With `isName`, any non-ASCII
   /// character is a cause.
-  func cause(
-    ofBadValueAt position: TextPosition, lastLine: Int, isName: Bool
-  ) -> RootCause? {
+  func cause(ofBadValueAt position: TextPosition, lastLine: Int, isName: Bool) -> RootCause? {
     for line in position.line...max(position.line, min(lastLine, position.line + Self.linesMax)) {
       let start = line == position.line ? position : TextPosition(line: line, column: 1)
       let rest = restOfLine(from: start)
@@ -124,8 +122,7 @@ struct ManifestText: Sendable {
       : scalar.properties.generalCategory == .format
         ? "remove it" : "replace it with the ASCII equivalent"
     return RootCause(
-      position: TextPosition(
-        line: start.line, column: start.column + index - scalars.startIndex),
+      position: TextPosition(line: start.line, column: start.column + index - scalars.startIndex),
       found: String(Character(scalar)),
       text: "unexpected character U+\(padding)\(number) (\(name.lowercased())); \(advice)")
   }
@@ -171,8 +168,7 @@ struct ManifestText: Sendable {
         if String(text).hasSuffix(closing) { break }
       }
       return RootCause(
-        position: TextPosition(
-          line: start.line, column: start.column + index - scalars.startIndex),
+        position: TextPosition(line: start.line, column: start.column + index - scalars.startIndex),
         found: String(text), text: "\(String(text)) is a template expression; \(advice)")
     }
     return nil

@@ -9,12 +9,10 @@ extension PodSecurityChecks {
     let isRestricted = standard.level == .restricted
     return [
       appArmor, isRestricted && standard.isAtLeastMinorVersion(22) ? nil : capabilities,
-      hostNamespaces,
-      isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged,
+      hostNamespaces, isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged,
       isRelaxedForUserNamespace && !isRestricted ? nil : procMount, seLinux,
       !standard.isAtLeastMinorVersion(19) ? seccompAnnotations : isRestricted ? nil : seccomp,
-      sysctls,
-      hostProcess, processRuntime,
+      sysctls, hostProcess, processRuntime,
     ]
   }
 
@@ -127,8 +125,7 @@ extension PodSecurityChecks {
   private var privileged: Violation? {
     forbiddenSettingViolation(
       findForbiddenSettings(of: \.privileged) { $0 == true }.names,
-      "securityContext.privileged=true",
-      reason: "privileged")
+      "securityContext.privileged=true", reason: "privileged")
   }
 
   private var procMount: Violation? {

@@ -29,8 +29,7 @@ public struct PullSecrets: Sendable {
     var seen: Set<RegistryCredential> = []
     return entries.filter { entry in
       repositories.contains { Self.registryKey(entry.key, matches: $0) }
-    }
-    .map(\.credential).filter { seen.insert($0).inserted }
+    }.map(\.credential).filter { seen.insert($0).inserted }
   }
 
   /// Turns `https://index.docker.io/v1/` into `docker.io/`.

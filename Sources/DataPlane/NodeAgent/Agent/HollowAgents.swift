@@ -16,8 +16,7 @@ public final class HollowAgents {
   /// nodes, and the server certificate of the port must list all their names.
   public init(
     _ nodes: [HollowNode.Configuration], port portConfiguration: AgentPortConfiguration?,
-    client: StoreClient,
-    loop: EventLoop, logger: Logger
+    client: StoreClient, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.logger = logger
     port =

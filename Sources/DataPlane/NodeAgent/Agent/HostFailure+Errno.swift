@@ -14,9 +14,8 @@ func withHostFailure<Value: ~Copyable>(
 }
 
 /// Runs system calls, and returns nil if they fail with the `expected` error.
-@discardableResult
-func ignoringErrno<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value) throws(Errno)
-  -> Value?
+@discardableResult func ignoringErrno<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value)
+  throws(Errno) -> Value?
 {
   do {
     return try body()

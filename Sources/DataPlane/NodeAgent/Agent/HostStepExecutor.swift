@@ -15,8 +15,7 @@ struct HostStepExecutor: Sendable {
       case .writeVolumes(let contents, let sandbox):
         try VolumeDirectories(directory).ensure(contents, in: sandbox)
         let outcomes = try contents.signals.map(VolumeChangeSignaller(pod: directory).deliver)
-          .compactMap(
-            \.self)
+          .compactMap(\.self)
         if !outcomes.isEmpty { return .signalled(outcomes) }
       case .measureStorage(let limits):
         if let excess = VolumeDirectories(directory).limitViolation(over: limits) {

@@ -10,9 +10,7 @@ extension NodeAgent {
     var modules = ContainerHostProperties.ownModules
     // Only root can run containers.
     guard modules.hasAppArmor, Machine.userID == 0 else { return modules }
-    do throws(HostFailure) {
-      try AppArmorProfile.loadDefaultProfile()
-    } catch {
+    do throws(HostFailure) { try AppArmorProfile.loadDefaultProfile() } catch {
       modules.defaultProfileFailure = error.message
       logger.warn(
         "failed to load the default AppArmor profile; containers that do not specify a profile "
@@ -48,9 +46,7 @@ extension NodeAgent {
   /// while there are pods, so this is repeated when a container starts.
   func limitParentCgroup() {
     for setting in parentCgroupSettings {
-      do throws(Errno) {
-        try ParentCgroup.discover().apply(setting)
-      } catch {
+      do throws(Errno) { try ParentCgroup.discover().apply(setting) } catch {
         // If the agent may not write cgroups, the node condition `LimitsUnkept` reports that.
         if [.notFound, .noDevice, .accessDenied].contains(error) { continue }
         logger.warn(

@@ -24,8 +24,7 @@ extension NodeAgent {
       }
       var report = NodeReport(
         node: configuration.node, address: configuration.address, hostInfo: hostInfo,
-        isolation: isolation
-      )
+        isolation: isolation)
       let resources = configuration.resources
       report.allocatable = resources.allocatable(on: hostInfo, eviction: configuration.eviction)
       report.podsMax = resources.podsMax

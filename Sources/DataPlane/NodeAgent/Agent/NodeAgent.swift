@@ -150,9 +150,7 @@ public final class NodeAgent {
     }
     self.runtime = runtime
     let pods: [StoredPod]
-    do throws(PodDirectoryError) {
-      pods = try runtime.recoverPods()
-    } catch {
+    do throws(PodDirectoryError) { pods = try runtime.recoverPods() } catch {
       throw .directory(error)
     }
     archive.start(with: pods.map(\.uid))

@@ -163,8 +163,7 @@ final class PodPrerequisiteRunner {
         to: setupPool,
         {
           Result { () throws(HostFailure) in try VolumeEnvironmentFile.read(files, of: directory) }
-        },
-        completion: { respond(.files(container: container, $0)) })
+        }, completion: { respond(.files(container: container, $0)) })
     case .devices(let request):
       let finish = { respond(.devices(container: request.container, $0)) }
       guard configuration.runtime == .containers else { return finish(.success(ContainerEdits())) }

@@ -37,8 +37,7 @@ final class ProcessRuntime {
   /// `deliver` is called synchronously, including from within `perform`.
   init(
     _ configuration: AgentConfiguration, archive: DeletedPodArchive, loop: EventLoop,
-    logger: Logger,
-    deliver: @escaping ([PodRuntimeEvent]) -> Void
+    logger: Logger, deliver: @escaping ([PodRuntimeEvent]) -> Void
   ) throws(Errno) {
     self.configuration = configuration
     self.archive = archive
@@ -88,9 +87,7 @@ final class ProcessRuntime {
   /// Returns the pods of the previous agent. Call it once, before any command.
   func recoverPods() throws(PodDirectoryError) -> [StoredPod] {
     let names: [String]
-    do throws(Errno) {
-      names = try Files.list(configuration.podsDirectory)
-    } catch {
+    do throws(Errno) { names = try Files.list(configuration.podsDirectory) } catch {
       throw .system(path: configuration.podsDirectory, error)
     }
     var stored: [StoredPod] = []
@@ -119,9 +116,7 @@ final class ProcessRuntime {
   ) throws(PodDirectoryError) -> StoredPod {
     guard let watch else { preconditionFailure("pods are added while the agent runs") }
     let token: DirectoryWatchSource.WatchToken
-    do throws(Errno) {
-      token = try watch.addWatch(directory.path)
-    } catch {
+    do throws(Errno) { token = try watch.addWatch(directory.path) } catch {
       throw .system(path: directory.path, error)
     }
     // A previous agent may have exited after writing the desired state but before notifying the
@@ -198,8 +193,7 @@ final class ProcessRuntime {
       try reserve.retryingIfDiskFull { () throws(PodDirectoryError) in try directory.write(spec) }
       logs.saveLogSettings(directory, spec)
       let stored =
-        pods[uid] == nil
-        ? try trackPod(directory, spec) : StoredPod(uid: uid, spec: spec)
+        pods[uid] == nil ? try trackPod(directory, spec) : StoredPod(uid: uid, spec: spec)
       archive.startHistory(of: uid)
       deliver([.specSaved(stored)])
     } catch {

@@ -112,9 +112,7 @@ final class DeletedPodArchive {
   /// for example on a full disk, it is removed.
   func archivePod(_ pod: PodDirectory) throws(Errno) {
     let history = histories.removeValue(forKey: pod.uid)
-    do {
-      archive(try directory.moveToPending(pod), history: history)
-    } catch {
+    do { archive(try directory.moveToPending(pod), history: history) } catch {
       logger.warn(
         "failed to archive the logs and status of a deleted pod", ["pod": pod.uid, "error": error])
       try pod.remove()

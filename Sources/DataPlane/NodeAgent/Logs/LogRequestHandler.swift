@@ -93,9 +93,7 @@ final class LogRequestHandler {
     streamsByWatch[token]?.remove(id)
     guard streamsByWatch[token]?.isEmpty == true else { return }
     streamsByWatch[token] = nil
-    do throws(Errno) {
-      try watch?.removeWatch(token)
-    } catch {
+    do throws(Errno) { try watch?.removeWatch(token) } catch {
       // The directory was removed with its pod, which also removed the watch.
       logger.debug(
         "the container log directory was removed", ["path": stream.path, "error": error])

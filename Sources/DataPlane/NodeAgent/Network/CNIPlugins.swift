@@ -40,9 +40,7 @@ struct CNIPlugins {
     var result: PodNetworkResult?
     for plugin in chain.plugins {
       let output = try runPlugin(plugin, .add, input: plugin.podCommandInput(previous: result))
-      do {
-        result = try PodNetworkResult(decoding: output)
-      } catch {
+      do { result = try PodNetworkResult(decoding: output) } catch {
         throw HostFailure(
           "the CNI plugin \(plugin.type) did not return valid JSON for the ADD command")
       }

@@ -32,8 +32,7 @@ public final class NetworkCheckPods: Sendable {
         let pod = try TestPod(mountPoint: directory + "/probe-namespace", addresses: [address])
         try router.connect(
           PodLink(name: link, podInterface: PodLink.defaultPodInterface, ports: []),
-          to: pod.namespacePath,
-          at: address)
+          to: pod.namespacePath, at: address)
         return pod
       }
     }

@@ -48,9 +48,7 @@ struct Cgroup: Sendable {
     for setting in desired.orderedSettings(
       version, hasSwapAccounting: hasControllerFile(version.swapFile), oldMemoryBytes: old)
     {
-      do throws(Errno) {
-        try write(setting)
-      } catch {
+      do throws(Errno) { try write(setting) } catch {
         if error == .busy { throw tooLow }
         throw HostFailure(
           "cannot set \(path(of: setting.file) ?? setting.file) to \(setting.text): \(error)")
@@ -93,9 +91,7 @@ struct Cgroup: Sendable {
   private static func removeCgroupDirectory(_ directory: String, by deadline: Instant) throws(Errno)
   {
     while Files.exists(directory) {
-      do throws(Errno) {
-        return try Files.removeDirectory(directory)
-      } catch {
+      do throws(Errno) { return try Files.removeDirectory(directory) } catch {
         if error == .notFound { return }
         guard error == .busy, Machine.now() < deadline else { throw error }
       }

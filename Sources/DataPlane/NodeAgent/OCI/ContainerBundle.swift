@@ -31,8 +31,7 @@ struct ContainerBundle: Sendable {
   /// Creates the bundle, replacing that of an earlier attempt. The pod's cgroup must exist.
   func create(
     _ spec: ContainerSpec, in sandbox: Sandbox, qosClass: PodResources.QoSClass,
-    mounts: [BindMount],
-    processNamespace: String?
+    mounts: [BindMount], processNamespace: String?
   ) throws(HostFailure) {
     guard let oci = spec.oci else { preconditionFailure("a host's process has no bundle") }
     try remove()
@@ -90,9 +89,7 @@ struct ContainerBundle: Sendable {
   func readProcessSettings() throws(HostFailure) -> ContainerProcessSettings {
     let file = path + "/process"
     let bytes = try withHostFailure(to: "read \(file)") { () throws(Errno) in try Files.read(file) }
-    do {
-      return try ContainerProcessSettings(decoding: bytes)
-    } catch {
+    do { return try ContainerProcessSettings(decoding: bytes) } catch {
       throw HostFailure(PodDirectoryError.contents(path: file, error).message)
     }
   }

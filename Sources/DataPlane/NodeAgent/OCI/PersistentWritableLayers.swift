@@ -40,8 +40,7 @@ struct PersistentWritableLayers: Sendable {
         if let owned = existing.first(where: { Self.owner(of: $0) == pod.uid }) { return owned }
         let free = existing.filter {
           isLayerFree($0) && Self.recordedNamespaceUID(of: $0) ?? namespace == namespace
-        }
-        .max { Self.lastUsedNanoseconds(of: $0) < Self.lastUsedNanoseconds(of: $1) }
+        }.max { Self.lastUsedNanoseconds(of: $0) < Self.lastUsedNanoseconds(of: $1) }
         let layer = free ?? prefix + Hex.zeroPadded(Machine.randomUInt64())
         try Files.makeDirectories(layer)
         try Self.record(namespace: namespace, in: layer)
@@ -115,9 +114,7 @@ struct PersistentWritableLayers: Sendable {
   /// state is unreadable.
   private func isLayerFree(_ layer: String) -> Bool {
     let pod = PodDirectory("\(node.podsPath)/\(Self.owner(of: layer))")
-    do {
-      return try pod.readDesiredState()?.isReleased ?? !Files.exists(pod.attemptsPath)
-    } catch {
+    do { return try pod.readDesiredState()?.isReleased ?? !Files.exists(pod.attemptsPath) } catch {
       return false
     }
   }

@@ -73,9 +73,7 @@ struct KubeletDirectory: Sendable {
   func removeMountPoint(_ name: String) throws(HostFailure) {
     let target = translateToHostPath(name)
     try withHostFailure(to: "remove the mount point \(target)") { () throws(Errno) in
-      do throws(Errno) {
-        try Files.removeDirectory(target)
-      } catch .notDirectory {
+      do throws(Errno) { try Files.removeDirectory(target) } catch .notDirectory {
         try Files.remove(target)
       } catch .notFound, .directoryNotEmpty {
         // Some drivers remove the mount point, and some leave files in it.
@@ -106,9 +104,7 @@ struct KubeletDirectory: Sendable {
   }
 
   private static func isHostDirectoryUsable(by node: NodeDirectory) throws(Errno) -> Bool {
-    do throws(Errno) {
-      return try claimHostDirectory(for: node)
-    } catch .noSpace, .quotaExceeded {
+    do throws(Errno) { return try claimHostDirectory(for: node) } catch .noSpace, .quotaExceeded {
       // The choice of directory is permanent, so a full disk must not affect it.
       throw .noSpace
     } catch {

@@ -75,8 +75,7 @@ final class NodePlugins {
   ) {
     loop.offload(
       to: workers, { [volumes] in volumes.execute(operation, forVolume: name) },
-      completion: completion
-    )
+      completion: completion)
   }
 
   func allocate(

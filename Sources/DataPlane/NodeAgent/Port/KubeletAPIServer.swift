@@ -165,9 +165,7 @@ final class KubeletAPIServer {
       settings["port"] = .number(JSONNumber(Int64(address.port)))
       reply(.success(NodeHTTPEndpoints.Response(json: ["kubeletconfig": .object(settings)])))
     case ["gone"]:
-      do {
-        endpoints.serveDeletedPods(try DeletedPodQuery(forAgent: query), reply)
-      } catch {
+      do { endpoints.serveDeletedPods(try DeletedPodQuery(forAgent: query), reply) } catch {
         throw AgentPortError(.badRequest, error.message)
       }
     default: throw AgentPortError(.notFound, "404 page not found\n")
@@ -186,8 +184,7 @@ final class KubeletAPIServer {
     do {
       inspector = NetworkInspector(
         pod: pod, namespace: try pod?.readDesiredState()?.sandbox?.network,
-        enforcesPolicies: enforcesPolicies
-      )
+        enforcesPolicies: enforcesPolicies)
       pool = try inspectorPool ?? WorkerPool(threads: 2)
     } catch {
       throw AgentPortError(.internalServerError, "\(error)")
@@ -209,8 +206,7 @@ final class KubeletAPIServer {
     if case .command(let request) = purpose,
       !connector.runningContainers.contains(request.container)
     {
-      throw AgentPortError(
-        .internalServerError, "container not found (\"\(request.container)\")")
+      throw AgentPortError(.internalServerError, "container not found (\"\(request.container)\")")
     }
     let session = try StreamSession(purpose, fields: fields) { Digest.hash($0, .sha1) }
     let connection = StreamSessionRunner(session, connector: connector, logger: logger) {

@@ -48,9 +48,7 @@ final class SystemLogHandler {
     guard downloads.count < Self.downloadsMax else {
       throw AgentPortError(.tooManyRequests, "too many log files are being downloaded; try again\n")
     }
-    do throws(Errno) {
-      try serveFileOrListing(path, on: id)
-    } catch {
+    do throws(Errno) { try serveFileOrListing(path, on: id) } catch {
       if error == .notFound || error == .notDirectory {
         throw AgentPortError(.notFound, "404 page not found\n")
       }

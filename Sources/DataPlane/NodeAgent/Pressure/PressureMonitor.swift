@@ -52,17 +52,13 @@ final class PressureMonitor {
   private func pollHostState() {
     host.enqueue(.resourcesMeasured(hostResources.readAvailableResources()))
     expireDeletedVolumes()
-    do throws(HostFailure) {
-      host.enqueue(.shutdown(try shutdownFiles.activeRequest()))
-    } catch {
+    do throws(HostFailure) { host.enqueue(.shutdown(try shutdownFiles.activeRequest())) } catch {
       reportError(error)
     }
   }
 
   func saveProgress(_ progress: NodeShutdownRequest.Progress, of shutdown: NodeShutdownRequest) {
-    do throws(HostFailure) {
-      try shutdownFiles.saveProgress(progress, of: shutdown)
-    } catch {
+    do throws(HostFailure) { try shutdownFiles.saveProgress(progress, of: shutdown) } catch {
       reportError(error)
     }
   }
@@ -87,9 +83,7 @@ final class PressureMonitor {
 
   /// Deleted volumes are removed before any image or pod.
   func perform(_ scan: UsageScanRequest) {
-    guard [.nodeBytes, .nodeInodes].contains(scan.signal) else {
-      return removeImages(for: scan)
-    }
+    guard [.nodeBytes, .nodeInodes].contains(scan.signal) else { return removeImages(for: scan) }
     removeDeletedVolumes(olderThan: .zero) { [self] in removeImages(for: scan) }
   }
 

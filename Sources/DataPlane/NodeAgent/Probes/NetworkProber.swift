@@ -75,9 +75,8 @@ final class NetworkProber {
     fields = HeaderFields(
       fields.filter { !$0.value.isEmpty || !["accept", "user-agent"].contains($0.name) })
     let client: HTTPClient
-    do throws(Errno) {
-      client = try self.ensureHTTPClient(isSecure: url.scheme == "https").0
-    } catch {
+    do throws(Errno) { client = try self.ensureHTTPClient(isSecure: url.scheme == "https").0 } catch
+    {
       return loop.submitLocally { [self] in
         completeCall(call, .failed("cannot start a worker thread: \(error)"))
       }
@@ -129,9 +128,7 @@ final class NetworkProber {
       return connect(to: SocketAddress(address, port: number), for: call)
     }
     let workers: WorkerPool
-    do throws(Errno) {
-      workers = try ensureHTTPClient(isSecure: false).1
-    } catch {
+    do throws(Errno) { workers = try ensureHTTPClient(isSecure: false).1 } catch {
       return loop.submitLocally { [self] in
         completeCall(call, .failed("cannot start a worker thread: \(error)"))
       }
@@ -174,9 +171,8 @@ final class NetworkProber {
     request.write(string: service, field: 1)
     let endpoint = Endpoint(host: call.address, port: UInt16(port))
     let client = GRPCClient(endpoint, loop: loop, settings: GRPCClientSettings())
-    client.startUnaryCall(
-      "/grpc.health.v1.Health/Check", request.take(), timeout: call.timeout
-    ) { [self] outcome in
+    client.startUnaryCall("/grpc.health.v1.Health/Check", request.take(), timeout: call.timeout) {
+      [self] outcome in
       loop.submitLocally { client.close() }
       switch outcome {
       case .failure(let error):
@@ -255,8 +251,7 @@ extension HTTPClientError {
     case .timedOut: "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
     case .truncated(.peer): "EOF"
     case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,
-      .invalidProxy,
-      .rejectedByProxy:
+      .invalidProxy, .rejectedByProxy:
       description
     }
   }

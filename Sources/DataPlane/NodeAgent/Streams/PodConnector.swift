@@ -34,8 +34,7 @@ struct PodConnector {
     func dial() throws(Errno) -> TCPConnection {
       try TCPConnection(
         to: address, timeout: Self.connectTimeout, loop: loop, delegate: delegate,
-        watermarks: Self.watermarks
-      )
+        watermarks: Self.watermarks)
     }
     // Only the desired state shows whether the pod uses the host network. A missing namespace does
     // not: a pod that has not started or has terminated must not give access to the host's ports.

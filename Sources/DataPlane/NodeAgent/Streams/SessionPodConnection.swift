@@ -48,9 +48,7 @@ final class SessionPodConnection {
     switch command {
     case .connect(.supervisor):
       isToSupervisor = true
-      do {
-        connected(try connector.connectToSupervisor(for: self))
-      } catch {
+      do { connected(try connector.connectToSupervisor(for: self)) } catch {
         reportUnreachable("\(error)")
       }
     case .connect(.port(let port)):

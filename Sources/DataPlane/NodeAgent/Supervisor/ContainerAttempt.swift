@@ -32,8 +32,7 @@ final class ContainerAttempt {
 
   init(
     _ spec: ContainerSpec, number: Int, qosClass: PodResources.QoSClass,
-    _ context: SupervisorContext,
-    report: @escaping (PodSupervisorCore.Event) -> Void
+    _ context: SupervisorContext, report: @escaping (PodSupervisorCore.Event) -> Void
   ) throws(HostFailure) {
     self.spec = spec
     self.number = number

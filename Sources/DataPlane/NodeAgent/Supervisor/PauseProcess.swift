@@ -11,9 +11,8 @@ struct PauseProcess {
   private static let exitTimeout = Duration.seconds(2)
 
   /// Starts the process unless it is running, and returns its PID.
-  @discardableResult
-  func ensureRunning(_ specification: PauseProcessSpecification, boot: String) throws(Errno)
-    -> Int32
+  @discardableResult func ensureRunning(_ specification: PauseProcessSpecification, boot: String)
+    throws(Errno) -> Int32
   {
     if let recorded = ProcessIdentity.readPIDFile(file), try recorded.isAlive(boot: boot) {
       return recorded.pid

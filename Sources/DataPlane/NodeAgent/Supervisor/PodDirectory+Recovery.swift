@@ -37,8 +37,7 @@ extension PodDirectory {
   /// Reads the observed state. If it is corrupt or missing, it is replaced by `lastKnown`, or else
   /// rebuilt from the desired state. No other process may supervise the pod.
   func recoverObservedState(lastKnown: ObservedPodState? = nil, logger: Logger)
-    throws(PodDirectoryError)
-    -> ObservedPodState?
+    throws(PodDirectoryError) -> ObservedPodState?
   {
     if let intact = try Self.nilIfCorrupt(readObservedState) { return intact }
     guard lastKnown != nil || Files.exists("\(path)/\(Self.observedStateFileName)") else {
@@ -58,8 +57,7 @@ extension PodDirectory {
   /// Reads the desired state. If a started pod's desired state is lost, its containers no longer
   /// have a spec. The supervisor is then replaced, and the new one stops the containers.
   func recoverDesiredState(after observedState: ObservedPodState?, logger: Logger)
-    throws(PodDirectoryError)
-    -> DesiredPodState?
+    throws(PodDirectoryError) -> DesiredPodState?
   {
     if let intact = try Self.nilIfCorrupt(readDesiredState) { return intact }
     guard hasStarted || Files.exists("\(path)/\(Self.desiredStateFileName)") else { return nil }

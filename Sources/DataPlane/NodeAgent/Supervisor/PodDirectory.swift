@@ -71,9 +71,7 @@ public struct PodDirectory: Hashable, Sendable {
     if isPartiallyWritten(bytes) {
       return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes())
     }
-    do throws(PodFileError) {
-      return try StoredPodSpec(decoding: bytes)
-    } catch {
+    do throws(PodFileError) { return try StoredPodSpec(decoding: bytes) } catch {
       throw .contents(path: path, error)
     }
   }
@@ -181,9 +179,7 @@ public struct PodDirectory: Hashable, Sendable {
 
   /// Makes the supervisor reload the desired state.
   func notifySupervisor() throws(PodDirectoryError) {
-    do throws(Errno) {
-      _ = try connectToStreamsSocket()
-    } catch {
+    do throws(Errno) { _ = try connectToStreamsSocket() } catch {
       // These errors are harmless. A supervisor that starts later reads the state at startup, a
       // supervisor of an earlier release watches the directory, and a supervisor with a full accept
       // queue has already been notified.

@@ -113,9 +113,7 @@ public final class PodSupervisor {
     // Read the desired state after `setUpSignalsAndListener`, so that no update notification is
     // missed.
     let desiredState: DesiredPodState?
-    do throws(PodDirectoryError) {
-      desiredState = try context.directory.readDesiredState()
-    } catch {
+    do throws(PodDirectoryError) { desiredState = try context.directory.readDesiredState() } catch {
       throw .directory(error)
     }
     host.enqueue(.start(boot: context.boot, found: try adoptContainers(leftovers, desiredState)))
@@ -156,8 +154,7 @@ public final class PodSupervisor {
       do throws(HostFailure) {
         let attempt = try ContainerAttempt(
           spec, number: running.attempt, qosClass: desiredState?.oomQoSClass ?? .bestEffort,
-          context,
-          report: host.enqueue)
+          context, report: host.enqueue)
         attempts[spec.name] = attempt
         recovered[spec.name] = try withHostFailure(to: "recover the running container") {
           () throws(Errno) in

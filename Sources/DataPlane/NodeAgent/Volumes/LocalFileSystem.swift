@@ -66,8 +66,7 @@ struct LocalFileSystem {
     // remain.
     if !settings.isReadOnly,
       try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit
-        .shellCode
-        & 4 != 0
+        .shellCode & 4 != 0
     {
       throw HostFailure("the file system needs manual repair: on the node, run 'fsck \(source)'")
     }

@@ -76,9 +76,7 @@ struct LocalVolume {
     if !isPlainDirectory {
       let wasMounted = image.isMounted
       try mount()
-      do throws(HostFailure) {
-        _ = try growFileSystem(wasMounted: wasMounted)
-      } catch {
+      do throws(HostFailure) { _ = try growFileSystem(wasMounted: wasMounted) } catch {
         // The pod can use the volume at its old size. The next retry of the expansion reports the
         // failure.
         try mount()
@@ -175,9 +173,8 @@ struct LocalVolume {
     guard try !isInUse() else { throw HostFailure("a pod on the node is using the volume") }
     try unmount()
     try withHostFailure(to: "move \(directory)") { () throws(Errno) in
-      try DeletedVolumeStore(in: node.volumesPath)
-        .addVolume(
-          directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
+      try DeletedVolumeStore(in: node.volumesPath).addVolume(
+        directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
     }
   }
 

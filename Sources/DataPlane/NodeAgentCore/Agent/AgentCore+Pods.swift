@@ -141,11 +141,9 @@ extension AgentCore {
     if pods[uid]?.isStarting == false { startQueue.remove(uid) }
     let node = AgentPod.NodeContext(
       planner: planner, decodingContext: decodingContext, rejection: rejection,
-      hasStoreSession: session.isConnected,
-      isInitialSyncOverdue: initialSync == .overdue,
+      hasStoreSession: session.isConnected, isInitialSyncOverdue: initialSync == .overdue,
       isAPIServerOptional: configuration.isAPIServerOptional,
-      isQueuedForStart: startQueue.isWaiting(uid),
-      usableVolumes: volumes.usable)
+      isQueuedForStart: startQueue.isWaiting(uid), usableVolumes: volumes.usable)
     var effects: [PodPlanner.Effect] = []
     withPrerequisites(of: uid, &context) { pod, podContext in
       effects = pod.plan(in: node, &podContext)

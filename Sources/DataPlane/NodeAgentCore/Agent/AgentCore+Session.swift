@@ -42,10 +42,8 @@ extension AgentCore {
     let request = TxnRequest(
       compare: [
         Compare(target: .mod, key: found.key, targetUnion: .modRevision(found.modRevision))
-      ],
-      success: [RequestOp(request: .put(PutRequest(key: found.key, lease: lease)))])
-    session.heartbeat = .replacing(
-      sendStoreCall(.txn(request), &context), lease: lease)
+      ], success: [RequestOp(request: .put(PutRequest(key: found.key, lease: lease)))])
+    session.heartbeat = .replacing(sendStoreCall(.txn(request), &context), lease: lease)
   }
 
   mutating func handleStoreResponse(

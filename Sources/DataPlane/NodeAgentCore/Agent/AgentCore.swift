@@ -251,8 +251,7 @@ public struct AgentCore: Core, Sendable {
   private mutating func scheduleTick(_ context: inout StepContext) {
     var times = session.dueTimes + sources.values.compactMap(\.informer.nextDue)
     times += services.values.compactMap(\.informer.nextDue)
-    if session.canWrite, reports.writesInFlight < configuration.writesMax,
-      let due = reports.nextDue
+    if session.canWrite, reports.writesInFlight < configuration.writesMax, let due = reports.nextDue
     {
       times.append(due)
     }

@@ -356,8 +356,7 @@ struct AgentPod: Sendable {
       container: name)
   }
 
-  @discardableResult
-  private mutating func setObservedState(
+  @discardableResult private mutating func setObservedState(
     _ observedState: ObservedPodState?, at moment: ClockReading
   )
     -> [String]

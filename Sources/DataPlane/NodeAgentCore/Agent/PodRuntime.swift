@@ -92,8 +92,7 @@ public struct StoredPod: Hashable, Sendable {
 
   public init(
     uid: String, spec: StoredPodSpec, desiredState: DesiredPodState? = nil,
-    observedState: ObservedPodState? = nil,
-    isSupervised: Bool = false
+    observedState: ObservedPodState? = nil, isSupervised: Bool = false
   ) {
     self.uid = uid
     self.spec = spec

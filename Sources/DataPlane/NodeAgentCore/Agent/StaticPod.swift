@@ -21,8 +21,7 @@ public struct StaticPod: Hashable, Sendable {
     let document = try Self.parsePod(in: manifest)
     let pod = CoreV1.Pod(value: document)
     let (name, namespace) = ("\(pod.metadata.name)-\(node)", pod.metadata.namespaceOrDefault)
-    guard !pod.metadata.name.isEmpty, NodeStoreKeys.isValidNodeName(name)
-    else {
+    guard !pod.metadata.name.isEmpty, NodeStoreKeys.isValidNodeName(name) else {
       throw ManifestError(message: "metadata.name: expected lowercase letters, digits and '-'")
     }
     guard !pod.spec.containers.isEmpty else {

@@ -76,8 +76,7 @@ public struct DeviceAllocation: Hashable, Sendable {
 extension DeviceAllocation {
   public init(
     of ids: [String], for choice: DeviceCandidates, by plugin: DevicePlugin,
-    response: PluginMessage,
-    boot: String
+    response: PluginMessage, boot: String
   ) {
     self.init(
       container: choice.container, resource: choice.resource, ids: ids, boot: boot,

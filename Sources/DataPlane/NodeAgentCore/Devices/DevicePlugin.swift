@@ -24,9 +24,7 @@ public struct DevicePlugin: Sendable {
     }
     guard let endpoint = VolumePath.normalizedRelativePath(request.stringField(2)),
       !endpoint.isEmpty
-    else {
-      throw HostFailure("the endpoint \"\(request.stringField(2))\" is not a relative path")
-    }
+    else { throw HostFailure("the endpoint \"\(request.stringField(2))\" is not a relative path") }
     return (request.stringField(3), endpoint)
   }
 

@@ -289,8 +289,7 @@ struct PodPlanBuilder {
   /// Stops the sidecars one at a time in reverse order, or all together if the grace period is 0.
   private mutating func stopSidecars(graceSeconds: Int) {
     for name in view.sidecars.reversed() {
-      guard let index = index(of: name),
-        !progress.hasTerminated(desiredState.containers[index])
+      guard let index = index(of: name), !progress.hasTerminated(desiredState.containers[index])
       else { continue }
       stopContainer(index, graceSeconds: graceSeconds, since: view.gracePeriodStart)
       if graceSeconds > 0 { return }

@@ -46,8 +46,7 @@ public struct CRILogDecoder: Sendable {
   /// Decodes `<time> <stream> <F or P> <text>`. As in the kubelet, other lines are skipped.
   private mutating func decodeLine(_ line: Bytes, into output: inout ByteBuffer) {
     guard let first = Self.indexOfSpace(line, from: 0),
-      let second = Self.indexOfSpace(line, from: first + 1),
-      second + 2 <= line.count
+      let second = Self.indexOfSpace(line, from: first + 1), second + 2 <= line.count
     else { return }
     let isFullLine = line[second + 1] == UInt8(ascii: "F")
     let time = line[0..<first]

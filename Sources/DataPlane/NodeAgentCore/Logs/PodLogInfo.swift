@@ -95,9 +95,8 @@ extension AgentPod {
     return Set(names)
   }
 
-  fileprivate func logInfo(
-    namespace: String, name: String
-  ) -> (place: PodLogInfo, isEnding: Bool)? {
+  fileprivate func logInfo(namespace: String, name: String) -> (place: PodLogInfo, isEnding: Bool)?
+  {
     guard let pod, pod.namespace == namespace, pod.name == name, let info = logInfo else {
       return nil
     }

@@ -43,10 +43,8 @@ extension AgentCore {
         claimPaths: pod.setup?.volumes.claimPaths ?? [:],
         claimStats: (pod.setup?.volumes.claimTargets ?? [:]).compactMapValues {
           pods[uid]?.prerequisites.mounts[$0]?.state.stats
-        },
-        claimVolumes: pod.setup?.volumes.claimNames ?? [:],
-        startTime: pods[uid]?.desiredState?.admittedAt
-      )
+        }, claimVolumes: pod.setup?.volumes.claimNames ?? [:],
+        startTime: pods[uid]?.desiredState?.admittedAt)
     }
   }
 

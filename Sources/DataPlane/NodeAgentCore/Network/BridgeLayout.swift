@@ -42,8 +42,7 @@ public struct BridgeLayout: Equatable, Sendable {
   public func masqueradeScript(for range: IPRange, excluding internalRanges: [IPRange]) -> String {
     let (family, ip) = (range.family, range.family.nftName)
     let excluded = ([range] + internalRanges).filter { $0.family == family }.map(\.description)
-      .joined(
-        separator: ", ")
+      .joined(separator: ", ")
     return NFTScript.replaceTableScript(
       Self.table, family,
       with: """

@@ -153,8 +153,7 @@ public struct CNIChain: Equatable, Sendable {
     ]
     return common + [
       "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")",
-      "CNI_IFNAME=\(PodLink.defaultPodInterface)",
-      "CNI_ARGS=" + arguments.joined(separator: ";"),
+      "CNI_IFNAME=\(PodLink.defaultPodInterface)", "CNI_ARGS=" + arguments.joined(separator: ";"),
     ]
   }
 

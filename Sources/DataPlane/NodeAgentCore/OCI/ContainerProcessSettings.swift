@@ -45,8 +45,7 @@ public struct ContainerProcessSettings: Equatable, Sendable {
       "user": ["uid": .integer(user.id), "gid": .integer(user.group), "additionalGids": groups],
       "capabilities": [
         "bounding": capabilityNames, "effective": capabilityNames, "permitted": capabilityNames,
-      ],
-      "noNewPrivileges": .bool(forbidsNewPrivileges), "oomScoreAdj": .integer(oomScore),
+      ], "noNewPrivileges": .bool(forbidsNewPrivileges), "oomScoreAdj": .integer(oomScore),
       "apparmorProfile": appArmorProfile.map { .string($0) },
     ])
   }

@@ -52,10 +52,9 @@ extension ContainerSecurityContext {
       "group": group.map { .integer($0) }, "otherGroups": .array(otherGroups.map { .integer($0) }),
       "mergesImageGroups": .bool(mergesImageGroups), "refusesRoot": .bool(runsAsNonRoot),
       "capabilities": .integer(capabilities.rawValue),
-      "noNewPrivileges": .bool(forbidsNewPrivileges),
-      "readOnlyRoot": .bool(isRootReadOnly), "masked": .bool(masksKernelFiles),
-      "seccomp": .string(seccomp.text), "appArmor": .string(appArmor.text),
-      "seLinux": .bool(hasSELinuxOptions),
+      "noNewPrivileges": .bool(forbidsNewPrivileges), "readOnlyRoot": .bool(isRootReadOnly),
+      "masked": .bool(masksKernelFiles), "seccomp": .string(seccomp.text),
+      "appArmor": .string(appArmor.text), "seLinux": .bool(hasSELinuxOptions),
     ])
   }
 

@@ -86,8 +86,7 @@ public struct OCIBundlePlan: Sendable {
         requestedBytes: (container.resources.requests.memoryBytes ?? 0)
           &+ container.sharedMemoryBytes),
       appArmorProfile: try host.modules.resolveAppArmorProfile(for: security),
-      hasSeccompFilter: seccomp != nil,
-      hasUserNamespace: sandbox.users != nil, addedGroups: added)
+      hasSeccompFilter: seccomp != nil, hasUserNamespace: sandbox.users != nil, addedGroups: added)
   }
 
   /// Returns the complete config.json. It sets no host name, which would change the pod's shared

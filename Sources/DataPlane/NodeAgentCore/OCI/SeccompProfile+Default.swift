@@ -66,8 +66,7 @@ extension SeccompProfile {
     let flags = (0..<32).map { Int64(1) << $0 }.filter { $0 & namespaceFlags != 0 }
     return [
       makeRule(["clone3"], errno: 38), makeRule(["clone"], where: ("MASKED_EQ", namespaceFlags, 0)),
-    ]
-      + flags.map { makeRule(["clone"], errno: 1, where: ("MASKED_EQ", $0, $0)) }
+    ] + flags.map { makeRule(["clone"], errno: 1, where: ("MASKED_EQ", $0, $0)) }
   }
 
   /// Returns a rule that makes the calls fail with `errno`, or allows them if `errno` is nil. An

@@ -62,8 +62,7 @@ extension PodReader {
     for variable in try self["env"].list() {
       variables.append(
         EnvironmentVariable(
-          try variable["name"].requiredText(), try variable["value"].optionalText() ?? "")
-      )
+          try variable["name"].requiredText(), try variable["value"].optionalText() ?? ""))
     }
     var expansion = VariableExpansion(variables, containerCount: containerCount)
     var commands: [String: [String]] = [:]

@@ -113,8 +113,7 @@ extension Pod {
     if decodingContext.runtime == .containers {
       setup = try ContainerPodSetup(
         decodingContext.isHollow ? ContainerPodSetup.strippedForHollowNode(pod) : pod,
-        name: apiName,
-        clusterDomain: decodingContext.clusterDomain)
+        name: apiName, clusterDomain: decodingContext.clusterDomain)
     }
     guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }
     if RuntimeClass.chosen(by: pod) == .containers {
@@ -242,9 +241,7 @@ private struct ContainerListDecoder {
 extension ContainerSpec {
   fileprivate init(namedBy reader: PodReader) throws(PodError) {
     let name = try reader["name"].requiredText()
-    guard Self.isDNSLabel(name) else {
-      throw reader["name"].expectationError("an RFC 1123 label")
-    }
+    guard Self.isDNSLabel(name) else { throw reader["name"].expectationError("an RFC 1123 label") }
     self.init(name: name, arguments: [])
   }
 

@@ -63,9 +63,7 @@ struct PodFieldResolver {
       guard let reader = source[name].ifPresent else { continue }
       return try referencedKeyValue(reader, of: kind)
     }
-    if let selector = CoreV1.EnvVarSource(source).fileKeyRef,
-      let files = decodingContext.files
-    {
+    if let selector = CoreV1.EnvVarSource(source).fileKeyRef, let files = decodingContext.files {
       let file = VolumeEnvironmentFile(selector)
       let value = try file.value(of: selector.key, in: files[file] ?? Bytes())
       guard value == nil, selector.optional != true else { return value }

@@ -11,8 +11,7 @@ enum ServiceEnvironmentVariables {
   }
 
   static func makeVariables(_ pod: JSONValue) -> [EnvironmentVariable] {
-    (pod[ServiceLinks.member]?.object?.members ?? []).flatMap {
-      service -> [EnvironmentVariable] in
+    (pod[ServiceLinks.member]?.object?.members ?? []).flatMap { service -> [EnvironmentVariable] in
       guard let address = service.value[0]?.string else { return [] }
       let ports = (service.value.array ?? []).compactMap { port -> Port? in
         guard let number = port[0]?.int64, let transport = port[1]?.string else { return nil }

@@ -22,9 +22,7 @@ enum SupportedContainerFields {
 
   static func checkSupported(container: PodReader) throws(PodError) {
     try rejectUnknownFields(container, known: containerFields)
-    try rejectUnknownFields(
-      container["lifecycle"],
-      known: ["postStart", "preStop", "stopSignal"])
+    try rejectUnknownFields(container["lifecycle"], known: ["postStart", "preStop", "stopSignal"])
   }
 
   private static func rejectUnknownFields(_ reader: PodReader, known: Set<String>) throws(PodError)

@@ -68,8 +68,7 @@ struct PodPrerequisites: Sendable {
   /// `sources` is nil until they are read.
   mutating func advanceSetup(
     _ setup: ContainerPodSetup, sources: ConfigSourceContents?, desiredState: DesiredPodState?,
-    decodingContext: PodDecodingContext,
-    _ context: inout PrerequisiteContext
+    decodingContext: PodDecodingContext, _ context: inout PrerequisiteContext
   ) {
     for request in setup.volumes.tokens {
       tokens[request, default: TokenPrerequisite()].requestTokenIfDue(request, &context)
@@ -193,8 +192,7 @@ struct PodPrerequisites: Sendable {
   /// prerequisites are ready, or if `waitingReasons` has a reason for it.
   mutating func containerSpec(
     of template: ContainerTemplate, in setup: ContainerPodSetup,
-    decodingContext: PodDecodingContext,
-    _ context: inout PrerequisiteContext
+    decodingContext: PodDecodingContext, _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     var decodingContext = decodingContext
     decodingContext.files = files[template.name].map(\.value) ?? [:]

@@ -47,8 +47,7 @@ extension AgentCore {
 
   mutating func handleUsageScan(
     _ signal: PressureSignal, podUsage: [String: PodResourceUsage],
-    available: [PressureSignal: AvailableResource],
-    _ context: inout StepContext
+    available: [PressureSignal: AvailableResource], _ context: inout StepContext
   ) {
     usageScans[signal] = nil
     updatePressure(available, &context)

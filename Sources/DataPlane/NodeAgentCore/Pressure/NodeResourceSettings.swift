@@ -43,9 +43,7 @@ public struct NodeResourceSettings: Equatable, Sendable {
 
   /// The amounts that pods can request. As with the kubelet, the memory is lower than the limit by
   /// the hard eviction threshold and by the huge pages.
-  public func allocatable(
-    on host: HostInfo, eviction: EvictionSettings
-  ) -> NodeReport.Allocatable {
+  public func allocatable(on host: HostInfo, eviction: EvictionSettings) -> NodeReport.Allocatable {
     let memory = host.memoryKibibytes << 10
     let threshold = eviction.hard[.memory]?.absoluteAmount(of: memory) ?? 0
     let hugePages = host.hugePages.reduce(0) { $0 + $1.key * $1.value }

@@ -60,8 +60,7 @@ struct ContainerHealth: Equatable, Sendable {
   /// `runTime` is how long the container has been running when this agent first sees it.
   init(
     _ running: RunningProcess, traits: ContainerLifecycleSettings, previous: ContainerExit?,
-    runTime: Duration,
-    now: Instant
+    runTime: Duration, now: Instant
   ) {
     attempt = running.attempt
     process = running.process

@@ -52,9 +52,7 @@ public struct SandboxSpec: Hashable, Sendable {
       HostAlias(address: try alias["ip"].requiredText(), names: try alias["hostnames"].textList())
     }
     guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].optionalText() ?? "ClusterFirst")
-    else {
-      throw .unsupported(fields: [spec.path + ".dnsPolicy"])
-    }
+    else { throw .unsupported(fields: [spec.path + ".dnsPolicy"]) }
     dnsPolicy = policy
     dns = try ResolverConfiguration(spec["dnsConfig"])
     sysctls = try spec["securityContext"]["sysctls"].list().map(Sysctl.init)

@@ -39,8 +39,7 @@ extension AgentCore {
     }
     for uid in podUIDs {
       guard let pod = pods[uid], pod.storedSpec != nil, !pod.isTerminated,
-        !isExemptFromShutdown(pod),
-        !pod.evictionRank.isCritical || state.criticalDue == nil
+        !isExemptFromShutdown(pod), !pod.evictionRank.isCritical || state.criticalDue == nil
       else { continue }
       let failure = state.request.terminationFailure(isCritical: pod.evictionRank.isCritical)
       if state.request.preservesPods, pod.canRestart {

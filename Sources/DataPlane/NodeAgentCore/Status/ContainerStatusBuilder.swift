@@ -18,9 +18,7 @@ struct ContainerStatusBuilder {
     self.waiting = waiting
   }
 
-  func status(
-    of name: String, in pod: Pod, isInitContainer: Bool
-  ) -> PodStatus.ContainerStatus {
+  func status(of name: String, in pod: Pod, isInitContainer: Bool) -> PodStatus.ContainerStatus {
     let desired = view.desiredState?[name]
     var restarts = false
     var waiting = waiting

@@ -98,8 +98,7 @@ public struct PodStatus: Equatable, Sendable {
       let waitingReason = WaitingReason(error, of: view.runtime)
       self.init(
         phase: isDeleted ? .failed : .pending, reason: waitingReason.reason,
-        message: waitingReason.message,
-        view: view)
+        message: waitingReason.message, view: view)
     }
   }
 

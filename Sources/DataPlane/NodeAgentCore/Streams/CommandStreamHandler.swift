@@ -98,8 +98,7 @@ struct CommandStreamHandler: SessionStreamHandler {
     case .openingStreams(let pending) where pending.count > Self.pendingBytesMax:
       finish(
         failedOutcome(
-          "the client sent too much input before it opened all of the session's streams"),
-        &actions)
+          "the client sent too much input before it opened all of the session's streams"), &actions)
     case .openingStreams(let pending):
       state = .openingStreams(pending: pending + frame.encoded.array)
     case .running: actions.append(.link(Self.link, .send(frame.encoded)))
@@ -114,9 +113,7 @@ struct CommandStreamHandler: SessionStreamHandler {
   ) {
     switch event {
     case .received(let bytes):
-      do {
-        for frame in try frames.readFrames(bytes) { handle(frame, &actions) }
-      } catch {
+      do { for frame in try frames.readFrames(bytes) { handle(frame, &actions) } } catch {
         finish(failedOutcome("invalid response from the pod supervisor: \(error)"), &actions)
       }
     case .unreachable(let reason):

@@ -147,9 +147,7 @@ public struct SupervisorFrameReader: Sendable {
       guard length <= SupervisorFrame.payloadBytesMax else { throw .tooLong(bytes: length) }
       let end = Self.headerBytes + length
       guard end <= rest.count else { break }
-      do {
-        frames.append(try SupervisorFrame(kind, payload: rest[Self.headerBytes..<end]))
-      } catch {
+      do { frames.append(try SupervisorFrame(kind, payload: rest[Self.headerBytes..<end])) } catch {
         throw .tooShort(kind: kind.rawValue)
       }
       rest = rest.dropFirst(end)

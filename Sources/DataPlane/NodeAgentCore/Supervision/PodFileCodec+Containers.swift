@@ -27,8 +27,7 @@ extension OCIContainer {
   init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       imageName: try reader["imageName"].string(),
-      image: try LocalImage(reader["image"].requirePresent())
-    )
+      image: try LocalImage(reader["image"].requirePresent()))
     sandboxID = try reader["sandbox"].string()
     security = try ContainerSecurityContext(reader["security"].requirePresent())
     for mount in try reader["mounts"].requirePresent().list() {

@@ -211,8 +211,7 @@ extension ObservedContainerState {
       state = .running(
         RunningProcess(
           attempt: Int(try running["attempt"].readBoundedInteger(from: 1)),
-          process: try ProcessIdentity(running),
-          startedAt: try running["startedAt"].readTime()))
+          process: try ProcessIdentity(running), startedAt: try running["startedAt"].readTime()))
     } else if let exited = reader.optionalMember("exited") {
       state = .exited(try ContainerExit(exited))
     } else {

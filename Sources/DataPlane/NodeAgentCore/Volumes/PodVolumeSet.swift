@@ -44,9 +44,7 @@ struct PodVolumeSet: Equatable, Sendable {
     init(_ reader: PodReader, of pod: CoreV1.Pod, name podName: PodIdentity) throws(PodError) {
       name = try reader["name"].requiredText()
       // The name becomes a directory name, like a UID.
-      guard Pod.isValidUID(name) else {
-        throw reader["name"].expectationError("an RFC 1123 label")
-      }
+      guard Pod.isValidUID(name) else { throw reader["name"].expectationError("an RFC 1123 label") }
       source = try PodVolumeSource(reader, of: pod, name: podName)
       let volume = CoreV1.Volume(reader)
       let claimSource = volume.persistentVolumeClaim
@@ -220,11 +218,10 @@ struct PodVolumeSet: Equatable, Sendable {
   }
 
   /// `environment` expands `subPathExpr`.
-  func volumeMounts(
-    of container: PodReader, environment: inout VariableExpansion
-  ) throws(PodError) -> [VolumeMount] {
-    try container["volumeMounts"].list(atMost: Self.countMax).map {
-      reader throws(PodError) in
+  func volumeMounts(of container: PodReader, environment: inout VariableExpansion) throws(PodError)
+    -> [VolumeMount]
+  {
+    try container["volumeMounts"].list(atMost: Self.countMax).map { reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
       try environment.countAgainstLimit(bytes: mount.subPath.utf8.count, field: reader.path)
       let volume = try volume(for: reader, isBlock: false)

@@ -128,8 +128,7 @@ extension HostPath {
     guard !isBlockVolume else { return }
     fileSystem = LocalMountSettings(
       type: try spec["local"]["fsType"].optionalText() ?? "",
-      options: try spec["mountOptions"].textList(),
-      isReadOnly: isReadOnly)
+      options: try spec["mountOptions"].textList(), isReadOnly: isReadOnly)
     if !isReadOnly {
       let context = pod.specReader["securityContext"]
       groupChange = try context["fsGroupChangePolicy"].readEnumCase() ?? .always

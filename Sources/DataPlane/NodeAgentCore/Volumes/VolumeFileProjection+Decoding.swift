@@ -46,9 +46,7 @@ private struct ProjectionDecoder {
   {
     let member = source["secretName"].isPresent ? "secretName" : "name"
     guard let key = PodConfigSources.key(kind, try source[member].requiredText(), in: pod.namespace)
-    else {
-      throw source[member].expectationError("the name of a \(kind.name)")
-    }
+    else { throw source[member].expectationError("the name of a \(kind.name)") }
     let items = try source["items"].list().map { item throws(PodError) in
       VolumeFileProjection.KeyToFileMapping(
         key: try item["key"].requiredText(), fileInfo: try readFileInfo(item))

@@ -33,8 +33,7 @@ enum VolumeFileProjection: Hashable, Sendable {
   /// path.
   func projectedFiles(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
-    fields: PodFieldResolver,
-    cache: inout [String: Bytes]
+    fields: PodFieldResolver, cache: inout [String: Bytes]
   ) throws(PodError) -> [(FileInfo, Bytes)] {
     switch self {
     case .entries(let entries): return try entries.projectedFiles(sources[entries.source])

@@ -58,8 +58,7 @@ struct HAProxyDriver: Sendable {
 
   /// Reloads if necessary. A Gateway's port that is in use must not block the other routes.
   private mutating func applyRoutes(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
-    -> [String:
-    [IngressFault]]
+    -> [String: [IngressFault]]
   {
     var (table, faults) = (merged.table, merged.faults)
     while table != running?.table {

@@ -40,9 +40,7 @@ final class TableFileWatcher {
   private func directoryChanged(_ changes: [DirectoryWatchSource.Change]) {
     let name = path.split(byte: "/").last ?? ""
     guard changes.contains(where: { $0.directory == nil || $0.name == name }) else { return }
-    do {
-      try reloadFile()
-    } catch {
+    do { try reloadFile() } catch {
       logger.warn(
         "failed to reload the file; keeping the previously loaded Services",
         ["path": path, "error": "\(error)"])

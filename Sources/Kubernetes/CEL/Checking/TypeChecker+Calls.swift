@@ -1,9 +1,7 @@
 extension TypeChecker {
   mutating func checkCall(
     _ name: String, on target: SyntaxNode?, _ arguments: [SyntaxNode], at offset: Int
-  )
-    -> TypedNode
-  {
+  ) -> TypedNode {
     if let target, let loop = checkComprehension(name, over: target, arguments) { return loop }
     if let term = checkExpandedMacro(of: name, on: target, arguments, at: offset) { return term }
     // `sets.contains` is a single name, unless a loop variable shadows its first part.
@@ -69,9 +67,7 @@ extension TypeChecker {
 
   private mutating func resolveOverload(
     _ name: String, isMember: Bool, _ operands: [TypedNode], at offset: Int
-  )
-    -> TypedNode
-  {
+  ) -> TypedNode {
     guard let declared = Self.lazyOverloads[name].map({ [$0] }) ?? library[name] else {
       return reportUndeclared(name, at: offset)
     }

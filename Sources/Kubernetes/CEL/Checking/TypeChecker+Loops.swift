@@ -62,9 +62,7 @@ extension TypeChecker {
 
   private static func variableTypes(
     over range: CELType, _ kind: TypedNode.Comprehension.Kind, count: Int
-  )
-    -> [CELType]?
-  {
+  ) -> [CELType]? {
     let isOptional = kind == .mapOptional || kind == .flatMapOptional
     return switch range {
     case .dyn: Array(repeating: .dyn, count: count)

@@ -91,9 +91,7 @@ struct TypeChecker {
   /// A field of an optional value is optional too.
   mutating func checkFieldSelection(
     _ name: String, of operand: TypedNode, _ use: TypedNode.FieldAccessKind, at offset: Int
-  )
-    -> TypedNode
-  {
+  ) -> TypedNode {
     var (containerType, isOptional) = (operand.type, use == .optional)
     if case .optional(let wrapped) = containerType { (containerType, isOptional) = (wrapped, true) }
     let type: CELType

@@ -77,9 +77,7 @@ struct CELEvaluator {
 
   private mutating func selectField(
     _ key: Value, of container: Value, _ use: TypedNode.FieldAccessKind
-  )
-    throws(CELRuntimeError) -> Value
-  {
+  ) throws(CELRuntimeError) -> Value {
     guard use == .presence else {
       try chargeCost(EvaluationCost.lookup)
       return try container.element(at: key, isOptional: use == .optional)
@@ -91,8 +89,7 @@ struct CELEvaluator {
   }
 
   private mutating func evaluateCall(_ overloads: [Overload], _ operands: [TypedNode])
-    throws(CELRuntimeError)
-    -> Value
+    throws(CELRuntimeError) -> Value
   {
     var arguments: [Value] = []
     for operand in operands { arguments.append(try value(of: operand)) }

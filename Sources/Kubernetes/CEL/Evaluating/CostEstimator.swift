@@ -82,9 +82,7 @@ struct CostEstimator {
     case .list(let elements):
       let items = combinedEstimate(elements.map(\.value))
       let count = Double(elements.count)
-      return (
-        EvaluationCost.newList + items.cost, SizeBound(count, item: items.bound)
-      )
+      return (EvaluationCost.newList + items.cost, SizeBound(count, item: items.bound))
     case .map(let entries):
       let (keys, values) = (
         combinedEstimate(entries.map(\.key)), combinedEstimate(entries.map(\.1.value))

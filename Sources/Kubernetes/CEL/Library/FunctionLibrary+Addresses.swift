@@ -105,8 +105,7 @@ extension FunctionLibrary {
     }
     addParser("ip", test: "isIP", IPAddressValue.init)
     addParser("cidr", test: "isCIDR", CIDRValue.init)
-    addWithRuntimeCost("ip.isCanonical", [.string], .bool) {
-      arguments throws(CELRuntimeError) in
+    addWithRuntimeCost("ip.isCanonical", [.string], .bool) { arguments throws(CELRuntimeError) in
       .bool(try IPAddressValue(arguments.stringValue(0)).description == arguments.stringValue(0))
     }
     for type in [ip, cidr] {

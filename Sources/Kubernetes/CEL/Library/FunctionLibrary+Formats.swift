@@ -37,8 +37,7 @@ private struct FormatValue: OpaqueValue {
       FormatValue("labelValue") { NameSyntax.validateLabelValue($0) },
       FormatValue("uri") { FunctionLibrary.validationError(forURL: $0).map { [$0] } ?? [] },
       FormatValue(.uuid, message: "does not match the UUID format"),
-      FormatValue(.byte, message: "invalid base64"),
-      FormatValue(.date, message: "invalid date"),
+      FormatValue(.byte, message: "invalid base64"), FormatValue(.date, message: "invalid date"),
       FormatValue(.datetime, message: "invalid datetime"),
     ]
   }()

@@ -44,8 +44,7 @@ extension FunctionLibrary {
     ) { arguments throws(CELRuntimeError) in search(try compile(arguments[1]), arguments) }
     overload.specializer = .init(
       argument: 1, errorMessage: "invalid \(name.drop { $0 == "." }) argument"
-    ) {
-      constant throws(CELRuntimeError) in
+    ) { constant throws(CELRuntimeError) in
       let pattern = try compile(constant)
       return { search(pattern, $0) }
     }

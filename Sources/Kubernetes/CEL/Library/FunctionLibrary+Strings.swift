@@ -39,12 +39,10 @@ extension FunctionLibrary {
     }
     var format = Overload(
       parameters: [.string, .list(.dyn)], result: .string, cost: Self.traversalCost
-    ) {
-      arguments throws(CELRuntimeError) in
+    ) { arguments throws(CELRuntimeError) in
       Value(
         try FormatString(arguments.bytesValue(0), argumentCount: arguments.listItems(1).count)
-          .formattedText(
-            of: arguments.listItems(1)))
+          .formattedText(of: arguments.listItems(1)))
     }
     format.runtimeCost = { 10 * $0[1].size }
     addOverload(".format", format)
@@ -72,8 +70,7 @@ extension FunctionLibrary {
     for parameters in [[CELType.string, .int], [.string, .int, .int]] {
       addFunction(
         ".substring", parameters, .string, cost: Self.traversalCost, resultSize: .likeFirst
-      ) {
-        arguments throws(CELRuntimeError) in
+      ) { arguments throws(CELRuntimeError) in
         let (text, offsets) = (arguments.bytesValue(0), arguments.bytesValue(0).scalarOffsets)
         if parameters.count == 3, arguments.intValue(1) > arguments.intValue(2) {
           throw .failed(
@@ -90,8 +87,7 @@ extension FunctionLibrary {
       for isLast in [false, true] {
         addFunction(
           isLast ? ".lastIndexOf" : ".indexOf", parameters, .int, cost: Self.traversalCost
-        ) {
-          arguments throws(CELRuntimeError) in
+        ) { arguments throws(CELRuntimeError) in
           let text = arguments.bytesValue(0)
           let from =
             parameters.count == 3
@@ -143,8 +139,7 @@ extension FunctionLibrary {
       }
       // The result may be far longer than the arguments.
       replace.runtimeCost = {
-        ($0[0].size / max(1, $0[1].size) * max(0, $0[2].size - $0[1].size) / 100).rounded(
-          .down)
+        ($0[0].size / max(1, $0[1].size) * max(0, $0[2].size - $0[1].size) / 100).rounded(.down)
       }
       addOverload(".replace", replace)
     }
@@ -152,8 +147,7 @@ extension FunctionLibrary {
       var join = Overload(
         parameters: [.list(.string)] + extraParameters, result: .string, cost: twoPasses,
         resultSize: .joined
-      ) {
-        arguments throws(CELRuntimeError) in
+      ) { arguments throws(CELRuntimeError) in
         var texts: [Bytes] = []
         for item in arguments.listItems(0) {
           guard case .string(let text) = item else { throw .noOverload }

@@ -42,8 +42,7 @@ public struct FunctionLibrary: Sendable {
     addOverload(
       name,
       Overload(
-        parameters: parameters, result: result, cost: cost, resultSize: resultSize, body: body)
-    )
+        parameters: parameters, result: result, cost: cost, resultSize: resultSize, body: body))
   }
 
   mutating func addOverload(_ name: String, _ overload: Overload) {

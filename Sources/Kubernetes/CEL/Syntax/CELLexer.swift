@@ -86,8 +86,7 @@ struct CELLexer {
       throw Issue(
         scalars[start] == "`"
           ? "unsupported syntax: \(character)"
-          : "Syntax error: token recognition error at: \(character)",
-        at: start)
+          : "Syntax error: token recognition error at: \(character)", at: start)
     default: return .name(word)
     }
   }
@@ -125,9 +124,7 @@ struct CELLexer {
     while !consume(quote) {
       guard position < scalars.count,
         quote.count == 3 || (scalars[position] != "\n" && scalars[position] != "\r")
-      else {
-        throw Issue("Syntax error: unterminated string literal", at: start)
-      }
+      else { throw Issue("Syntax error: unterminated string literal", at: start) }
       if !isRaw, consume("\\") {
         bytes += try scanEscape(isBytes: isBytes)
       } else if consume("\r\n") || consume("\r") {

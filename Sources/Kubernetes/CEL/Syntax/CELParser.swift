@@ -46,8 +46,7 @@ struct CELParser {
   private mutating func parseBinary(from lowest: Int) throws(Issue) -> SyntaxNode {
     var left = try parseUnary()
     while case .symbol(let symbol) = tokens[position].kind,
-      let level = Self.precedenceLevels.firstIndex(where: { $0.contains(symbol) }),
-      level >= lowest
+      let level = Self.precedenceLevels.firstIndex(where: { $0.contains(symbol) }), level >= lowest
     {
       let tokenOffset = offset
       position += 1

@@ -36,8 +36,7 @@ public final class AddOnServer: PlainHTTPDelegate {
   /// renewed.
   public init(
     to service: any AddOnService, at addresses: [SocketAddress],
-    certificateDirectory directory: String,
-    client: APIClient, loop: EventLoop, logger: Logger
+    certificateDirectory directory: String, client: APIClient, loop: EventLoop, logger: Logger
   ) throws {
     self.service = service
     self.loop = loop

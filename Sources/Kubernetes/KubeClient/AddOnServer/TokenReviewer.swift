@@ -38,8 +38,7 @@ public final class TokenReviewer {
   ) {
     guard let token = fields["authorization"].flatMap({ Self.token(in: $0.text) }), !token.isEmpty
     else {
-      let hint =
-        "run 'kubectl create token SERVICEACCOUNT' and send 'Authorization: Bearer TOKEN'"
+      let hint = "run 'kubectl create token SERVICEACCOUNT' and send 'Authorization: Bearer TOKEN'"
       return completion(.failure(APIFailure("this request requires a token; \(hint)", status: 401)))
     }
     let key = CacheKey(token: token, permissions: permissions)

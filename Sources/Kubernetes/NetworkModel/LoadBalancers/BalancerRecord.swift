@@ -40,9 +40,8 @@ public struct BalancerRecord: Hashable, Sendable {
     }
     let ordered = nodes.filter { candidates[$0] != nil } + unlisted.sorted(by: <).map(\.node)
     let first =
-      ordered.first { $0 != nodes.first && candidates[$0]?.held[address] == term }
-      ?? ordered.first { $0 == nodes.first || candidates[$0]?.held[address] != nil }
-      ?? ordered.first
+      ordered.first { $0 != nodes.first && candidates[$0]?.held[address] == term } ?? ordered.first
+    { $0 == nodes.first || candidates[$0]?.held[address] != nil } ?? ordered.first
     if first != nodes.first { term += 1 }
     nodes = first.map { [$0] + ordered.filter { $0 != first }.prefix(Self.nodesMax - 1) } ?? []
   }

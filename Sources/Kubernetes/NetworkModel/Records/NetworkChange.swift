@@ -37,9 +37,7 @@ public enum NetworkChange: Hashable, Sendable {
     case "Service":
       self = .service(ServiceName(namespace: namespace, name: name), ServiceRecord(object))
     case "EndpointSlice":
-      guard let service = meta.labels[EndpointsRecord.serviceLabel]?.nonEmpty else {
-        return nil
-      }
+      guard let service = meta.labels[EndpointsRecord.serviceLabel]?.nonEmpty else { return nil }
       self = .endpoints(
         ServiceName(namespace: namespace, name: service), slice: name, EndpointsRecord(object))
     case "Node": self = .node(name, NodeRecord(object))

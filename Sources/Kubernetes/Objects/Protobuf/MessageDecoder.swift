@@ -17,9 +17,7 @@ struct MessageDecoder {
     guard budget.consume(type.fields.count + 1) else { throw .tooManyValues }
     var found: [String: JSONValue] = [:]
     if let table = MessageFieldTable.kubernetes[type.name] {
-      do throws(ProtobufError) {
-        try decodeFields(bytes, table, into: &found)
-      } catch {
+      do throws(ProtobufError) { try decodeFields(bytes, table, into: &found) } catch {
         throw .malformed(error)
       }
     }
@@ -132,9 +130,7 @@ struct MessageDecoder {
     guard type.form == .fields else {
       return try SpecialTypeCodec.decode(bytes, type.form, inside: self)
     }
-    do throws(ProtobufObjectError) {
-      return .object(try inner.decodeObject(bytes, type))
-    } catch {
+    do throws(ProtobufObjectError) { return .object(try inner.decodeObject(bytes, type)) } catch {
       switch error {
       case .malformed(let inner): throw inner
       case .notEnveloped, .unknownKind, .badValue, .tooDeep, .tooManyValues:

@@ -28,8 +28,7 @@ enum SpecialTypeCodec {
   /// Decodes an embedded value, which is JSON or an enveloped protobuf object. Returns null if it
   /// is neither. An embedded object counts towards the limits of the message around it.
   static func decodeEmbeddedValue(_ raw: Bytes, inside decoding: MessageDecoder)
-    throws(ProtobufError)
-    -> JSONValue
+    throws(ProtobufError) -> JSONValue
   {
     if raw.hasPrefix(ProtobufObject.magic) {
       do throws(ProtobufObjectError) {
@@ -129,9 +128,8 @@ enum SpecialTypeCodec {
   ) throws(ProtobufError) -> JSONValue {
     do throws(ProtobufObjectError) {
       return .object(
-        try MessageDecoder(
-          depth: decoding.depth + 1, budget: decoding.budget
-        ).decodeObject(bytes, type))
+        try MessageDecoder(depth: decoding.depth + 1, budget: decoding.budget).decodeObject(
+          bytes, type))
     } catch {
       if case .malformed(let inner) = error { throw inner }
       throw .tooDeep(offset: 0)
@@ -210,8 +208,7 @@ enum SpecialTypeCodec {
     switch value {
     case .object:
       if form == .schemaOrBoolean { buffer.write(varint: 1, field: 1) }
-      buffer.write(
-        bytes: try inner.encodeMessage(value, type, at: "schema"), field: schemaField)
+      buffer.write(bytes: try inner.encodeMessage(value, type, at: "schema"), field: schemaField)
     case .bool(let flag) where form == .schemaOrBoolean:
       buffer.write(varint: flag ? 1 : 0, field: 1)
     case .array(let elements) where form != .schemaOrBoolean:

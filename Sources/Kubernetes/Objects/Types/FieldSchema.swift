@@ -28,10 +28,8 @@ public final class FieldSchema: Sendable {
 
   init(
     name: String, type: FieldType, wire: WireLocation, wireType: String?, isRequired: Bool,
-    isPointer: Bool,
-    omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy,
-    mergeKey: String?,
-    defaultValue: JSONValue?, allowed: [String]
+    isPointer: Bool, omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?,
+    patch: PatchStrategy, mergeKey: String?, defaultValue: JSONValue?, allowed: [String]
   ) {
     (self.name, self.type, self.wire, self.wireType) = (name, type, wire, wireType)
     (self.isRequired, self.isPointer, self.omitsEmpty) = (isRequired, isPointer, omitsEmpty)

@@ -137,9 +137,8 @@ enum SchemaReader {
     func makeFieldSchema(_ words: [ArraySlice<UInt8>], list: String?) -> FieldSchema {
       FieldSchema(
         name: string(words[1]), type: parseFieldType(words[2]),
-        wire: parseWireLocation(string(words[3])),
-        wireType: wireType, isRequired: isRequired, isPointer: isPointer, omitsEmpty: omitsEmpty,
-        omitsZero: omitsZero,
+        wire: parseWireLocation(string(words[3])), wireType: wireType, isRequired: isRequired,
+        isPointer: isPointer, omitsEmpty: omitsEmpty, omitsZero: omitsZero,
         list: list.map(listKind), isAtomic: isAtomic, patch: patch, mergeKey: mergeKey,
         defaultValue: defaultValue, allowed: allowed)
     }

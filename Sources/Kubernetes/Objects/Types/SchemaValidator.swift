@@ -287,9 +287,7 @@ extension SchemaValidator {
       })
   }
 
-  private static func pruned(
-    _ value: JSONValue, _ type: FieldType, _ schema: Schema
-  ) -> JSONValue {
+  private static func pruned(_ value: JSONValue, _ type: FieldType, _ schema: Schema) -> JSONValue {
     switch (type, value) {
     case (.object(let name), _):
       guard let type = schema.type(name) else { return value }

@@ -71,9 +71,7 @@ struct JSONPathParser {
     defer { depth -= 1 }
     guard depth <= Self.depthMax, let left = parseOperand() else { return nil }
     guard let comparison = JSONPath.Comparison.allCases.first(where: { consume($0.rawValue) })
-    else {
-      return consume(")]") ? .filter(left, nil) : nil
-    }
+    else { return consume(")]") ? .filter(left, nil) : nil }
     guard let right = parseOperand(), consume(")]") else { return nil }
     return .filter(left, (comparison, right))
   }

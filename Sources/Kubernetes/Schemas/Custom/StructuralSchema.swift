@@ -41,9 +41,7 @@ public final class StructuralSchema: Sendable {
   /// value unchanged; a rule that such a value violates produces a warning. The root's metadata is
   /// checked only as far as the schema specifies it. `statusOnly` is for the status subresource.
   public func validate(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false)
-    -> (
-      errors: [FieldError], warnings: [String]
-    )
+    -> (errors: [FieldError], warnings: [String])
   {
     guard withDefaults(object) != nil else {
       let detail = "the defaults of the schema add more than \(Self.defaultBytesMax) bytes"

@@ -21,9 +21,7 @@ public enum ApplyConfiguration {
 
   private static func rejectAtomicFields(
     _ value: JSONValue, _ shape: MergeShape, at path: String, _ walker: FieldWalker
-  )
-    throws(AtomicFieldError)
-  {
+  ) throws(AtomicFieldError) {
     switch (walker.childShapes(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       for member in object.members {

@@ -119,9 +119,8 @@ struct ApplyConfigurationValidator {
       + "(and doesn't have default value)"
   }
 
-  private mutating func checkChild(
-    _ element: PathElement, _ value: JSONValue, _ shape: MergeShape
-  ) {
+  private mutating func checkChild(_ element: PathElement, _ value: JSONValue, _ shape: MergeShape)
+  {
     path.append(element)
     check(value, shape)
     path.removeLast()

@@ -240,9 +240,7 @@ extension FieldSet {
       guard let childObject = member.value.object else { throw .notAnObject(member.name) }
       let children = try FieldSet(childObject)
       nodes.append(
-        Node(
-          element, isMember: childObject["."] != nil || children.isEmpty,
-          children: children))
+        Node(element, isMember: childObject["."] != nil || children.isEmpty, children: children))
     }
     self.init(nodes)
   }

@@ -23,9 +23,7 @@ extension ManagedFields {
   ) throws(ApplyFailure) -> JSONObject {
     precondition(manager.operation == .apply, "an applier applies")
     let operation = try ApplyOperation(configuration, live, kind, manager, now)
-    do throws(ApplyFailure) {
-      return try operation.mergedObject(force: force)
-    } catch {
+    do throws(ApplyFailure) { return try operation.mergedObject(force: force) } catch {
       guard case .conflicts(let conflicts) = error else { throw error }
       let rest = operation.withoutLastAppliedConflicts(conflicts)
       guard rest.isEmpty else { throw .conflicts(rest) }

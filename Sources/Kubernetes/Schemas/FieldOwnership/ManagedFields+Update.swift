@@ -59,8 +59,7 @@ extension ManagedFields {
 
   /// Updates ownership for a write, ignoring both objects' `managedFields`. Returns false if
   /// nothing changed.
-  @discardableResult
-  mutating func updateOwnership(
+  @discardableResult mutating func updateOwnership(
     by manager: FieldManager, from old: JSONObject, to new: JSONObject, of kind: Kind,
     at now: WallTime
   ) -> Bool {

@@ -57,10 +57,8 @@ extension TableDefinition {
     return [
       row.name, .string(row.spec?["schedule"]?.string ?? ""),
       .string(row.spec?["timeZone"]?.string ?? CellPlaceholder.none),
-      .string(suspend ?? CellPlaceholder.unset),
-      .number(Int64(active)),
-      .string(row.ageText(row.status?["lastScheduleTime"]) ?? CellPlaceholder.none),
-      row.age,
+      .string(suspend ?? CellPlaceholder.unset), .number(Int64(active)),
+      .string(row.ageText(row.status?["lastScheduleTime"]) ?? CellPlaceholder.none), row.age,
     ] + containerCells(row.spec?["jobTemplate"]?["spec"]?["template"]?["spec"]) + [
       .string(CellPlaceholder.none)
     ]

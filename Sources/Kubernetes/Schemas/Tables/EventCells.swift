@@ -31,11 +31,9 @@ enum EventCells {
     let message = (json["message"]?.string ?? json["note"]?.string ?? "").trimmedEnd
     return [
       .string(AgeFormatter.text(since: last, now: row.now)), .string(json["type"]?.string ?? ""),
-      .string(json["reason"]?.string ?? ""),
-      .string("\(kind)/\(regarding?["name"]?.string ?? "")"), .string(fieldPath),
-      .string(eventSource(json)), .string(message),
-      .string(AgeFormatter.text(since: first, now: row.now)),
-      .number(max(count, 1)), row.name,
+      .string(json["reason"]?.string ?? ""), .string("\(kind)/\(regarding?["name"]?.string ?? "")"),
+      .string(fieldPath), .string(eventSource(json)), .string(message),
+      .string(AgeFormatter.text(since: first, now: row.now)), .number(max(count, 1)), row.name,
     ]
   }
 

@@ -115,8 +115,7 @@ extension TableDefinition {
       row.name, .string(row.spec?["ingressClassName"]?.string ?? CellPlaceholder.none),
       .string(hosts.isEmpty ? "*" : CellListFormatter.truncatedList(hosts)),
       .string(loadBalancerAddresses(row.status).joined(separator: ",")),
-      .string(hasTLS ? "80, 443" : "80"),
-      row.age,
+      .string(hasTLS ? "80, 443" : "80"), row.age,
     ]
   }
 

@@ -4,11 +4,10 @@ import Objects
 
 extension TableDefinition {
   static let workloads: [String: TableDefinition] = [
-    "pods": TableDefinition(PodCells.columns) { PodCells($0).cells },
-    "deployments": deployment, "replicasets": replicaSet, "statefulsets": statefulSet,
-    "daemonsets": daemonSet, "replicationcontrollers": replicationController,
-    "controllerrevisions": controllerRevision, "podtemplates": podTemplate,
-    "horizontalpodautoscalers": horizontalPodAutoscaler,
+    "pods": TableDefinition(PodCells.columns) { PodCells($0).cells }, "deployments": deployment,
+    "replicasets": replicaSet, "statefulsets": statefulSet, "daemonsets": daemonSet,
+    "replicationcontrollers": replicationController, "controllerrevisions": controllerRevision,
+    "podtemplates": podTemplate, "horizontalpodautoscalers": horizontalPodAutoscaler,
     "poddisruptionbudgets": podDisruptionBudget,
   ]
 
@@ -27,8 +26,7 @@ extension TableDefinition {
   ) { row in
     [
       row.name, readyReplicasCell(row), row.statusCount("updatedReplicas"),
-      row.statusCount("availableReplicas"),
-      row.age,
+      row.statusCount("availableReplicas"), row.age,
     ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
   }
 
@@ -69,9 +67,8 @@ extension TableDefinition {
   ) { row in
     [
       row.name, row.statusCount("desiredNumberScheduled"),
-      row.statusCount("currentNumberScheduled"),
-      row.statusCount("numberReady"), row.statusCount("updatedNumberScheduled"),
-      row.statusCount("numberAvailable"),
+      row.statusCount("currentNumberScheduled"), row.statusCount("numberReady"),
+      row.statusCount("updatedNumberScheduled"), row.statusCount("numberAvailable"),
       .string(CellListFormatter.formatLabels(row.spec?["template"]?["spec"]?["nodeSelector"])),
       row.age,
     ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
@@ -126,8 +123,7 @@ extension TableDefinition {
     return [
       row.name, .string("\(target?["kind"]?.string ?? "")/\(target?["name"]?.string ?? "")"),
       .string(MetricCells.formatMetrics(row)), .string(minReplicas ?? CellPlaceholder.unset),
-      row.specCount("maxReplicas"),
-      row.statusCount("currentReplicas"), row.age,
+      row.specCount("maxReplicas"), row.statusCount("currentReplicas"), row.age,
     ]
   }
 

@@ -64,8 +64,7 @@ struct ClusterCompletions: Sendable {
     let keyPrefix = prefix.array + Array(typed.utf8)
     var request = RangeRequest(
       key: Bytes(keyPrefix.isEmpty ? [0] : keyPrefix), rangeEnd: Bytes(keyPrefix + [0xFF]),
-      limit: 1,
-      keysOnly: true)
+      limit: 1, keysOnly: true)
     var names: [String] = []
     while names.count < Self.namesMax,
       let key = try await client.range(request).kvs.first?.key.array

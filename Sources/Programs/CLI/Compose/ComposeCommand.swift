@@ -11,8 +11,7 @@ extension Command {
         "scale": "`up -d --scale SERVICE=COUNT`", "stats": "`kubectl top pods -n PROJECT`",
         "events": "`kubectl get events -w -n PROJECT`", "volumes": "`kubectl get pvc -n PROJECT`",
         "watch": "a bind mount, or `up -d --build`", "wait": "`up --exit-code-from SERVICE`",
-      ]),
-    name: "compose", arrange: withSubcommandFirst)
+      ]), name: "compose", arrange: withSubcommandFirst)
 
   private static let composeUp = composeSubcommand(
     "up", "Create or update the services in a Compose file, and start them."

@@ -13,9 +13,7 @@ extension ComposeInvocation {
     guard
       states.allSatisfy(
         ["created", "running", "restarting", "exited", "paused", "removing", "dead"].contains)
-    else {
-      throw InvalidFlagError("--status: expected created, running, restarting or exited")
-    }
+    else { throw InvalidFlagError("--status: expected created, running, restarting or exited") }
     let rows = try await containerRows(of: services, by: makeProjectClient()).filter {
       states.isEmpty || states.contains($0["State"]?.string ?? "")
     }

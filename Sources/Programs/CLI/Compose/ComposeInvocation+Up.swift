@@ -35,9 +35,7 @@ extension ComposeInvocation {
 
   /// Checks the cluster and provides the images, for `up` and `run`.
   func prepareClusterAndImages(_ initial: ProjectTranslation, _ loader: ProjectLoader) async throws
-    -> (
-      ProjectClient, ComposeUpOperation
-    )
+    -> (ProjectClient, ComposeUpOperation)
   {
     var translation = initial
     var access = try await makeClientForWriting(to: translation.project.writtenName)

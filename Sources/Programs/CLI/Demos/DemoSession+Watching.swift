@@ -25,8 +25,7 @@ extension DemoSession {
     return pods.map(DemoPod.init)
   }
 
-  @discardableResult
-  func awaitReady(_ count: Int, of app: String) async throws -> [DemoPod] {
+  @discardableResult func awaitReady(_ count: Int, of app: String) async throws -> [DemoPod] {
     let pods = try await watchPods(of: app, for: "\(count) ready pods of \(app)") {
       $0.count == count && $0.allSatisfy(\.isReady)
     }

@@ -23,8 +23,7 @@ struct CommandGroup {
         .plan, .image, .rollout, .pipeline, .demo, .swarmHosts, .service, .stack, .secret, .config,
       ]),
     CommandGroup(
-      title: "Troubleshooting",
-      common: [.doctor, .why, .history, .logs, .exec, .dashboard],
+      title: "Troubleshooting", common: [.doctor, .why, .history, .logs, .exec, .dashboard],
       others: [.undo, .diff, .blame, .top, .gone, .net]),
     CommandGroup(title: "Store", common: [.store, .reconcile], others: []),
     CommandGroup(

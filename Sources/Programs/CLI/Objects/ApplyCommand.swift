@@ -35,10 +35,9 @@ extension Command {
         printOutput("\($0.served.printedName)/\($0.name) \($1.rawValue)")
       }
       guard values.boolean("wait") else { return 0 }
-      return try await ReadinessWaiter(client: client, loop: loop)
-        .run(
-          for: ManifestApplyPlanner.sortedInApplyOrder(manifests),
-          timeout: values.duration("timeout"))
+      return try await ReadinessWaiter(client: client, loop: loop).run(
+        for: ManifestApplyPlanner.sortedInApplyOrder(manifests), timeout: values.duration("timeout")
+      )
     }
   }
 }

@@ -105,8 +105,7 @@ struct DockerfileAppLauncher {
   private func checkObjectsAreWritable() async throws {
     if !values.isGiven("name"),
       let other = try await client.get(application.deployment.path)?.annotation(
-        AppManifests.directoryAnnotation),
-      !other.hasSameBytes(of: application.directoryName ?? "")
+        AppManifests.directoryAnnotation), !other.hasSameBytes(of: application.directoryName ?? "")
     {
       throw CommandError(
         "\(application.deployment) already exists and was built from the directory \(other)",

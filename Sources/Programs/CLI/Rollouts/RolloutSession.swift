@@ -85,9 +85,7 @@ struct RolloutSession {
       throw CommandError("\(address.name): \(reason)", advice: summary.message)
     }
     try await patchStatus(request: .string(request.rawValue))
-    do {
-      printSummary(try await currentState().summary)
-    } catch {
+    do { printSummary(try await currentState().summary) } catch {
       // Withdraw the request, so that it does not take effect unexpectedly hours later.
       try await patchStatus(request: .null)
       throw error

@@ -13,7 +13,6 @@ extension Command {
         "status": "'keelson status' or 'keelson store endpoint status'",
         "backup": "'keelson store snapshot save FILE'", "delete": "'keelson store del'",
         "restore": "the steps in 'keelson help snapshots'",
-      ]),
-    name: "store",
+      ]), name: "store",
     arrange: { StoreCommand.movingFlagsAfterSubcommand(StoreSubcommands.rawArguments($0)) })
 }

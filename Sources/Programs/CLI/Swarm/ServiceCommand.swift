@@ -95,8 +95,7 @@ extension Command {
 
   private static let serviceRollback = swarmSubcommand(
     "service rollback SERVICE", "Roll back the last change to a service.",
-    flags: { SwarmFlags.declareWaitFlags(&$0) },
-    run: rollBackService)
+    flags: { SwarmFlags.declareWaitFlags(&$0) }, run: rollBackService)
 
   private static let serviceRemove = swarmSubcommand("service rm SERVICE...", "Remove services.") {
     call in

@@ -80,9 +80,7 @@ struct SwarmInvocation: Sendable {
   }
 
   func readFileOrStandardInput(_ path: String) throws -> Bytes {
-    do {
-      return path == "-" ? try ManifestFiles.readStandardInput() : try Files.read(path)
-    } catch {
+    do { return path == "-" ? try ManifestFiles.readStandardInput() : try Files.read(path) } catch {
       throw CommandError("cannot read \(path): \(error)")
     }
   }

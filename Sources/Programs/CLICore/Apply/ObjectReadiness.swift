@@ -76,8 +76,7 @@ public enum ObjectReadiness: Equatable, Sendable {
       )
       : (
         object.at("spec", "replicas").int64 ?? 1, statusCount("replicas"),
-        statusCount("updatedReplicas"),
-        statusCount("availableReplicas")
+        statusCount("updatedReplicas"), statusCount("availableReplicas")
       )
     let strategy = object.at("spec", "updateStrategy")
     let updatesPods = kind == .deployment || strategy.at("type") == "RollingUpdate"

@@ -44,8 +44,7 @@ extension DeletedPod {
       namespace, name, terminationReason, "\(restarts)",
       TopResource.cpu.formatAmount(peak?.cpu.milliValue),
       TopResource.memory.formatAmount(peak?.memoryBytes), durationText(from: deletedAt, to: now),
-      node,
-      owner.isEmpty ? "<none>" : workload,
+      node, owner.isEmpty ? "<none>" : workload,
     ]
   }
 

@@ -52,9 +52,8 @@ public enum NetworkRecordFormatter {
     objectOmittingNulls([
       "address": stringOrNull(endpoint.address),
       "state": endpoint.state == .ready ? "ready" : "terminating",
-      "node": stringOrNull(endpoint.node),
-      "zone": stringOrNull(endpoint.zone), "hostname": stringOrNull(endpoint.hostname),
-      "group": stringOrNull(endpoint.group),
+      "node": stringOrNull(endpoint.node), "zone": stringOrNull(endpoint.zone),
+      "hostname": stringOrNull(endpoint.hostname), "group": stringOrNull(endpoint.group),
     ])
   }
 

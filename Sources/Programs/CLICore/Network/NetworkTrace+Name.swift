@@ -67,9 +67,7 @@ extension NetworkTrace {
 
   private func nameNotFoundFailure(
     of name: String, _ expectedName: NamespacedName?, _ service: StoredObject?
-  )
-    -> TraceInterruption
-  {
+  ) -> TraceInterruption {
     if let service {
       return TraceInterruption(
         .name, "\(name) has no \(family) address, although \(service.title) exists",

@@ -104,9 +104,7 @@ extension NetworkTrace {
 
   private func checkClientIsAllowed(
     _ client: NetworkPeer, of service: StoredObject, at address: IPAddress
-  )
-    throws(TraceInterruption)
-  {
+  ) throws(TraceInterruption) {
     let record = ServiceRecord(service.json)
     if client.node == nil, record.clusterIPs.contains(address) {
       let isBalancer = service.json["spec"]?["type"] == "LoadBalancer"

@@ -20,8 +20,7 @@ extension CommandReport {
         resource.formatAmount(totals.requested)
           + percentageSuffix(totals.requested, of: totals.total),
         resource.formatAmount(totals.used) + percentageSuffix(totals.used, of: physical),
-        resource.formatAmount(totals.free),
-        resource.formatAmount(physical),
+        resource.formatAmount(totals.free), resource.formatAmount(physical),
       ]
       rows.append(row.dropLast(hiddenCount))
     }
@@ -38,8 +37,7 @@ extension CommandReport {
     }
     return CommandReport(
       text: formatTable(["NAME"] + heading, nodes.map(\.row)),
-      json: ["items": .array(nodes.map(\.json))],
-      notes: NodeResourcePool(nodes: nodes).notes)
+      json: ["items": .array(nodes.map(\.json))], notes: NodeResourcePool(nodes: nodes).notes)
   }
 
   /// Returns a row for each pod, with three columns for each resource.

@@ -35,8 +35,7 @@ enum HTTP1Syntax {
     return HTTP1RequestHead(
       method: method, target: target, minorVersion: minor, fields: fields,
       keepAlive: keepsAlive(fields, minor),
-      expectsContinue: minor == 1
-        && fields[CommonTokens.expect].map(lowercased) == "100-continue")
+      expectsContinue: minor == 1 && fields[CommonTokens.expect].map(lowercased) == "100-continue")
   }
 
   static func parseResponseHead(

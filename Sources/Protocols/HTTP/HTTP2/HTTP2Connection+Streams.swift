@@ -79,9 +79,7 @@ extension HTTP2Connection {
     guard lastAcceptedStream == nil, streams.count < limits.concurrentStreamsMax else {
       return try resetStreamWithError(stream, .refusedStream)
     }
-    guard !section.isTooLarge else {
-      return rejectOversizedHeaders(stream, endStream: endStream)
-    }
+    guard !section.isTooLarge else { return rejectOversizedHeaders(stream, endStream: endStream) }
     let validation = validate(request: section)
     let isLengthMismatch = endStream && (validation.contentLength ?? 0) != 0
     guard validation.isWellFormed, !isLengthMismatch else {
@@ -105,9 +103,7 @@ extension HTTP2Connection {
   }
 
   /// Keeps the stream open so that the server can send an error response (RFC 9113 §10.5.1).
-  private mutating func rejectOversizedHeaders(
-    _ stream: UInt32, endStream: Bool
-  ) -> HTTP2Event {
+  private mutating func rejectOversizedHeaders(_ stream: UInt32, endStream: Bool) -> HTTP2Event {
     let slot = streams.insert(
       stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
     streams[slot].hasReceivedHeaders = true
@@ -141,9 +137,7 @@ extension HTTP2Connection {
     let stream = streams[slot].id
     guard endStream, HeaderValidator.areValidTrailers(section),
       (streams[slot].contentRemaining ?? 0) == 0
-    else {
-      return try resetStreamWithError(stream, .protocolError)
-    }
+    else { return try resetStreamWithError(stream, .protocolError) }
     closeRemoteSide(slot)
     return .trailers(stream: stream, section.fields)
   }
@@ -152,9 +146,8 @@ extension HTTP2Connection {
 
   /// Handles a frame on a closed stream. It is ignored shortly after a local reset, and is an error
   /// otherwise.
-  mutating func receiveOnClosedStream(
-    _ stream: UInt32
-  ) throws(HTTP2ConnectionError) -> HTTP2Event? {
+  mutating func receiveOnClosedStream(_ stream: UInt32) throws(HTTP2ConnectionError) -> HTTP2Event?
+  {
     for position in 0..<recentResets.count where recentResets[position] == stream { return nil }
     return try resetStreamWithError(stream, .streamClosed)
   }

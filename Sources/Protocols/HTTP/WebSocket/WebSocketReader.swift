@@ -84,8 +84,7 @@ public struct WebSocketReader: Sendable {
     } else {
       guard length <= messageBytesMax - fragments.count else { throw .tooLarge }
     }
-    return Frame(
-      kind: kind, isFinal: isFinal, payloadBytes: length, mask: header.suffix(maskBytes))
+    return Frame(kind: kind, isFinal: isFinal, payloadBytes: length, mask: header.suffix(maskBytes))
   }
 
   private func messageKind(opcode: UInt8) throws(WebSocketError) -> WebSocketMessage.Kind {

@@ -373,8 +373,7 @@ struct YAMLParser {
 
   private mutating func addMember(
     _ key: ParsedValue, keyToken: YAMLToken.Content, at location: TextPosition,
-    _ value: ParsedValue,
-    to mapping: inout MappingInProgress
+    _ value: ParsedValue, to mapping: inout MappingInProgress
   ) throws(YAMLError) {
     mapping.count += value.count
     // YAML 1.1's merge key. When quoted, it is an ordinary key.

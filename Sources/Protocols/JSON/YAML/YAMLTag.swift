@@ -67,9 +67,7 @@ enum YAMLTag: String {
     case .string(let text): return text
     case .bool(let flag): return flag ? "true" : "false"
     case .number(let number):
-      guard case .scalar(let text, isPlain: true) = token, isFloat(text) else {
-        return number.text
-      }
+      guard case .scalar(let text, isPlain: true) = token, isFloat(text) else { return number.text }
       return GoNumber.keyText(number.double ?? 0)
     case .null, .array, .object: return nil
     }
@@ -81,8 +79,7 @@ enum YAMLTag: String {
   }
 
   private static func resolvePlainScalar(_ text: String, at position: TextPosition)
-    throws(YAMLError)
-    -> JSONValue
+    throws(YAMLError) -> JSONValue
   {
     switch text {
     case "", "~", "null", "Null", "NULL": return .null

@@ -76,8 +76,7 @@ public final class GRPCClient {
   }
 
   /// Performs a call with one request and one response. `completion` runs once, on the loop.
-  @discardableResult
-  public func startUnaryCall(
+  @discardableResult public func startUnaryCall(
     _ path: Bytes, _ request: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
     completion: @escaping (Result<Bytes, GRPCCallError>) -> Void
   ) -> GRPCCall {

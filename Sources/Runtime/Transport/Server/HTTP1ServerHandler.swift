@@ -135,9 +135,7 @@ final class HTTP1ServerHandler {
       }
     case .body(let bytes):
       guard case .body(let head, var body) = state else { return }
-      guard body.count + bytes.count <= bodyBytesMax else {
-        return reject(.contentTooLarge, head)
-      }
+      guard body.count + bytes.count <= bodyBytesMax else { return reject(.contentTooLarge, head) }
       // Reset the timeout, so that a slow upload is not aborted while it makes progress.
       readingSince = connection.server.loop.now
       state = .reading

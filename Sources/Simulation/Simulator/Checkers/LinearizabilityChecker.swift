@@ -271,8 +271,7 @@ public struct LinearizabilityChecker {
         return "revision \(revision) was seen to be something else: \(operation)"
       }
       guard case .answered(let actual, _) = operation.outcome, let response else { return nil }
-      return actual.withoutHeaders == response
-        ? nil : "\(operation) should be answered \(response)"
+      return actual.withoutHeaders == response ? nil : "\(operation) should be answered \(response)"
     }
   }
 

@@ -24,8 +24,7 @@ public enum WatchChecker {
   /// may lack its last events, but must have no gaps.
   private static func violation(
     in run: WatchRecord.ContiguousDeliveries, of request: WatchCreateRequest,
-    events: [Int64: [Event]],
-    last: Int64?
+    events: [Int64: [Event]], last: Int64?
   ) -> String? {
     var reached = run.start - 1
     var seen: [Event] = []

@@ -100,8 +100,7 @@ final class InProcessStore {
     var outcomes = AppliedOutcomes()
     space.apply(
       CommandBatch(clusterMilliseconds: 0, wallTime: now, commands: [command]),
-      respondingTo: NodeID(1),
-      header: ResponseHeader(), into: &outcomes)
+      respondingTo: NodeID(1), header: ResponseHeader(), into: &outcomes)
     return outcomes.buffer.take()
   }
 }

@@ -61,8 +61,7 @@ enum EndStateDescription {
       let taints = CoreV1.Node(node).spec.taints
       lines.append(
         "Node \(node.meta.name)" + (node.node?.isReady == true ? " ready" : " not ready")
-          + taints.map { " \($0.key)" }.joined() + deletionSuffix(node)
-      )
+          + taints.map { " \($0.key)" }.joined() + deletionSuffix(node))
     }
     for pod in running.compactMap(view.object(uid:)) {
       lines.append("container of \(ownerDescription(pod, view).replacing(bytes: "of ", with: ""))")
@@ -75,8 +74,7 @@ enum EndStateDescription {
     let replicas = root.specReplicas ?? -1
     let counts = names.map { status.json[$0]?.int64 ?? 0 }
     let isSettled =
-      status.observedGeneration == root.meta.generation
-      && counts.allSatisfy { $0 == replicas }
+      status.observedGeneration == root.meta.generation && counts.allSatisfy { $0 == replicas }
     return "\(root.objectKey?.kind.name ?? "?") \(qualifiedName(root)) replicas=\(replicas)"
       + (isSettled ? " is settled" : " with \(counts)") + deletionSuffix(root)
   }

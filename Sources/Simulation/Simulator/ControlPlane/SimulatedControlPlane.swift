@@ -39,8 +39,7 @@ final class SimulatedControlPlane {
   private var checkers: [any HistoryChecker] = [
     SurgeChecker(), AvailabilityChecker(), DuplicateCreationChecker(), DesiredNodeChecker(),
     SingleChangePerCollectionChecker(), FinalizerChecker(), EvictionChecker(),
-    ObjectInvariantChecker(),
-    LeadershipChecker(),
+    ObjectInvariantChecker(), LeadershipChecker(),
   ]
   private var identities = PodNameUniquenessChecker()
   private(set) var isFaultFree = false
@@ -48,8 +47,7 @@ final class SimulatedControlPlane {
 
   init(
     world: SimulationWorld, plan: ControlPlaneFaultPlan, scenario: any ClusterScenario,
-    random: inout PRNG,
-    log: ((String) -> Void)?
+    random: inout PRNG, log: ((String) -> Void)?
   ) {
     self.world = world
     self.plan = plan
@@ -168,9 +166,8 @@ final class SimulatedControlPlane {
   /// a short retention.
   private func startObserverWatches() {
     for host in world.hosts {
-      let client = SimulatedClient(
-        world: world, host: host.number, random: world.random.fork()
-      ) { [unowned self] event in
+      let client = SimulatedClient(world: world, host: host.number, random: world.random.fork()) {
+        [unowned self] event in
         guard case .delivered(_, let delivery) = event else { return }
         switch delivery {
         case .events(_, let events):

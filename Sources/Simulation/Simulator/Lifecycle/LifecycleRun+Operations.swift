@@ -75,9 +75,7 @@ extension LifecycleRun {
   /// recover if its CAs expire meanwhile.
   private mutating func jumpClocksForward() {
     let day: Int64 = 86_400_000
-    guard let end = cluster.hosts[expected[0]].files.caBundle?.signer.lifetime.end else {
-      return
-    }
+    guard let end = cluster.hosts[expected[0]].files.caBundle?.signer.lifetime.end else { return }
     let time = cluster.now.milliseconds + day * Int64(30 + random.randomBelow(1500))
     cluster.now = max(cluster.now, WallTime(milliseconds: min(time, end.milliseconds - 30 * day)))
     guard random.randomBool(Probability(1, in: 2)) else { return }

@@ -65,8 +65,7 @@ struct PodLifecycleChecker {
         containerStatus.image == PodScript.imageName(editCounts)
         && containerStatus.resources?.limits.json["memory"]?.string
           == PodScript.memoryQuantity(editCounts)
-      guard running.contains(name), containerStatus.ready, script.isProcess || isAsEdited
-      else {
+      guard running.contains(name), containerStatus.ready, script.isProcess || isAsEdited else {
         return "\(name) is \(containerStatus.value.text())"
       }
     }

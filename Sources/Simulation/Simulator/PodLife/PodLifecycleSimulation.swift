@@ -21,8 +21,7 @@ public enum PodLifecycleSimulation {
     let crashes =
       (0..<faultFree.agentEffects).flatMap {
         [PodLifecycleRun.Crash.agent($0 + 1), .power($0 + 1)]
-      }
-      + (0..<faultFree.supervisorEffects).map { .supervisor($0 + 1) }
+      } + (0..<faultFree.supervisorEffects).map { .supervisor($0 + 1) }
     var trace = TraceHash()
     for (count, crash) in crashes.enumerated() {
       var run = PodLifecycleRun(seed: seed, crash: crash)

@@ -149,8 +149,7 @@ struct KeySpaceManifest {
       segments.append(
         SegmentID(
           firstRevision: try KeySpaceManifest.readRevision(&reader),
-          length: try reader.readVarint(),
-          checksum: try reader.readInteger(UInt32.self)))
+          length: try reader.readVarint(), checksum: try reader.readInteger(UInt32.self)))
     }
     tail = try reader.readLengthPrefixedBytes()
     let hasMemberList = version >= 3 ? try reader.readUInt8() != 0 : version == 2
@@ -178,9 +177,7 @@ struct KeySpaceManifest {
 
   private mutating func readMemberList(_ reader: inout KVFormatReader) throws(KVFormatError) {
     let bytes = try reader.readLengthPrefixedBytes()
-    do throws(ProtobufError) {
-      memberList = try MemberList(decoding: bytes)
-    } catch {
+    do throws(ProtobufError) { memberList = try MemberList(decoding: bytes) } catch {
       throw .inconsistentRecord(offset: reader.offset - bytes.count)
     }
   }

@@ -36,9 +36,7 @@ struct CompactionProgress {
 
 extension KeySpace {
   /// Compacts logically right away. The memory is reclaimed incrementally.
-  mutating func applyCompact(
-    _ command: KVCommand, _ writer: inout ResponseWriter
-  ) throws(KVError) {
+  mutating func applyCompact(_ command: KVCommand, _ writer: inout ResponseWriter) throws(KVError) {
     let request: CompactionRequest = try RequestValidator.decode(command.body)
     try authorize(.administrator, command.identity)
     try rejectIfCorruptAlarm()

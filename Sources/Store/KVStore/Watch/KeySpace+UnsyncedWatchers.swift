@@ -18,8 +18,7 @@ extension KeySpace {
   /// Serves one batch for a stream's oldest unsynced watcher.
   mutating func serveOldestUnsyncedWatcher(
     _ stream: UInt64, _ budget: inout WatchDeliveryBudget, _ now: Instant,
-    _ writer: WatchResponseWriter,
-    _ output: inout WatchOutput
+    _ writer: WatchResponseWriter, _ output: inout WatchOutput
   ) {
     hub.streams[stream]?.isQueued = false
     guard hub.streams[stream]?.isCongested == false,
@@ -74,8 +73,7 @@ extension KeySpace {
         guard watcher.accepts(record), watcher.range.contains(record.key) else { continue }
         let position = pass.add(record)
         events.append(
-          pass.encodedEventRange(
-            position, for: watcher, compacted: compacted, log: log))
+          pass.encodedEventRange(position, for: watcher, compacted: compacted, log: log))
       }
       location = (location.segment + 1, 0)
     }
@@ -160,8 +158,7 @@ extension KeySpace {
     var events: [Range<Int>] = []
     var bytes = 0
     for position in records {
-      let event = pass.encodedEventRange(
-        position, for: watcher, compacted: compacted, log: log)
+      let event = pass.encodedEventRange(position, for: watcher, compacted: compacted, log: log)
       events.append(event)
       bytes += event.count
       budget.bytes -= event.count

@@ -74,9 +74,7 @@ extension KeySpace {
       key: request.key.isEmpty ? Bytes([0]) : request.key, rangeEnd: request.rangeEnd
     ).detached
     let grants: [Bytes]
-    do throws(KVError) {
-      grants = try authorizeWatch(range, identity)
-    } catch {
+    do throws(KVError) { grants = try authorizeWatch(range, identity) } catch {
       let reason = cancelReason(error, for: identity)
       return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
     }
@@ -110,8 +108,7 @@ extension KeySpace {
         wantsOrigin: request.withOrigin,
         wantsProgress: request.progressNotify, mayFragment: request.fragment,
         nextRevision: request.startRevision == 0 ? revision + 1 : request.startRevision,
-        grants: grants,
-        lastSent: now))
+        grants: grants, lastSent: now))
     if hub.watchers[slot].nextRevision > hub.position {
       hub.markSynced(slot)
     } else {

@@ -104,8 +104,7 @@ extension KeySpace {
       hub.watchers[slot].firstEvent = -1
       hub.watchers[slot].lastEvent = -1
       hub.watchers[slot].lastSent = now
-      writer.writeEvents(
-        watcher, events, of: pass.encoded, revision: hub.position, into: &output)
+      writer.writeEvents(watcher, events, of: pass.encoded, revision: hub.position, into: &output)
     }
   }
 

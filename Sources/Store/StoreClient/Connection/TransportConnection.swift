@@ -127,9 +127,8 @@ private final class TransportConnection: MemberConnection {
     // A backup must also work when the cluster has no leader.
     let metadata = Self.metadata(token: token, requiresLeader: method != .snapshot)
     logger.debug("stream", ["endpoint": endpoint, "method": method.rawValue])
-    stream.call = client.value.startCall(
-      Bytes(method.rawValue), metadata: metadata, timeout: nil
-    ) { [endpoint, logger] event in
+    stream.call = client.value.startCall(Bytes(method.rawValue), metadata: metadata, timeout: nil) {
+      [endpoint, logger] event in
       switch event {
       case .opened, .writable: break
       case .message(let message): if !stream.isEnded { handler(.message(message)) }

@@ -99,9 +99,7 @@ struct StoreImport {
   }
 
   private func enableAuthentication() async throws(CommandFailure) {
-    do {
-      _ = try await target.client.sendAuthRequest(AuthEnableRequest())
-    } catch {
+    do { _ = try await target.client.sendAuthRequest(AuthEnableRequest()) } catch {
       throw CommandFailure(
         .error, "all data is copied, but authentication could not be enabled: \(error)",
         hint: "Any client may be able to use the store. Run 'keelson store auth enable' now.")

@@ -62,12 +62,8 @@ struct LockHolder {
 
   private static func keepLeaseAlive(
     _ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation
-  )
-    async
-  {
-    do throws(StoreError) {
-      try await candidate.keepLeaseAlive()
-    } catch {
+  ) async {
+    do throws(StoreError) { try await candidate.keepLeaseAlive() } catch {
       sink.yield(.failed(error))
     }
   }
@@ -165,9 +161,7 @@ struct LockHolder {
   ) async throws(CommandFailure) {
     do throws(StoreError) {
       _ = try await candidate.client.leaseRevoke(id: candidate.lease)
-    } catch .status(.leaseNotFound) {
-      throw failure ?? self.commandFailure(.leaseExpired)
-    } catch {
+    } catch .status(.leaseNotFound) { throw failure ?? self.commandFailure(.leaseExpired) } catch {
       throw failure
         ?? CommandFailure(
           .error, "cannot release \(GoStringFormatting.quoted(name)): \(error)",

@@ -68,10 +68,8 @@ struct StoreAuthTokens {
 
   private func verify(_ token: Bytes, secret: Bytes, at now: WallTime) -> VerifiedToken? {
     guard let text = signingKey(secret)?.verifiedClaims(of: token),
-      let claims = try? JSONValue(parsing: text),
-      let name = claims["username"]?.string,
-      let revision = claims["revision"].flatMap(Self.doubleValue),
-      revision >= 1
+      let claims = try? JSONValue(parsing: text), let name = claims["username"]?.string,
+      let revision = claims["revision"].flatMap(Self.doubleValue), revision >= 1
     else { return nil }
     // Like etcd, accept an externally issued token without an `exp` claim.
     guard let expiry = claims["exp"].map(Self.doubleValue) ?? .infinity,

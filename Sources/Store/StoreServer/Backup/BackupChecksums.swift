@@ -20,8 +20,7 @@ struct BackupChecksums {
   }
 
   /// Stops tracking a backup and returns its checksum message. Returns nil for other calls.
-  @discardableResult
-  mutating func finish(_ origin: RequestOrigin) -> Bytes? {
+  @discardableResult mutating func finish(_ origin: RequestOrigin) -> Bytes? {
     guard let digest = digests.removeValue(forKey: origin) else { return nil }
     var response = SnapshotResponse()
     response.blob = digest.finish()

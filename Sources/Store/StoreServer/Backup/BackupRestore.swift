@@ -189,8 +189,7 @@ public struct BackupRestore {
 
   private func replaceDirectory(
     by state: consuming KeySpace, _ clusterIdentity: ClusterIdentity,
-    _ encryption: EncryptionAtRest,
-    skipping skipped: Int64
+    _ encryption: EncryptionAtRest, skipping skipped: Int64
   ) throws(RestoreError) -> String? {
     var memberConfiguration = clusterIdentity.memberConfiguration
     memberConfiguration.encryption = encryption

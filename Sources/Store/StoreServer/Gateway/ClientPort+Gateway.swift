@@ -118,9 +118,7 @@ extension ClientPort {
   private func decodeMessages(in body: Bytes, of route: GatewayRoute) throws(EtcdStatus) -> [Bytes]
   {
     let messages: [Bytes]
-    do throws(GatewayRequestError) {
-      messages = try route.decodeMessages(in: body)
-    } catch {
+    do throws(GatewayRequestError) { messages = try route.decodeMessages(in: body) } catch {
       throw error.status
     }
     for message in messages where message.count > messageBytesMax {

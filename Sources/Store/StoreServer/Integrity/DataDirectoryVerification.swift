@@ -113,9 +113,7 @@ public struct DataDirectoryVerification: Sendable {
   ) throws(StartError) -> ClusterIdentity {
     let stored = Result { () throws(MemberError) in try MemberIdentity.read(from: disk) }
     var fromPeersFile: ClusterIdentity?
-    do throws(StartError) {
-      fromPeersFile = try ClusterIdentity.read(in: path)
-    } catch {
+    do throws(StartError) { fromPeersFile = try ClusterIdentity.read(in: path) } catch {
       guard case .peersDamaged = error else { throw error }
     }
     let identity = try? stored.get()

@@ -41,12 +41,10 @@ final class ReadOnlyDisk: Disk {
     preconditionFailure("the disk is read-only")
   }
 
-  private func withFullPath<Value>(
-    _ file: FilePath, _ body: (String) throws(Errno) -> Value
-  ) throws(DiskError) -> Value {
-    do {
-      return try body("\(rootDirectory(of: file))/\(file.text)")
-    } catch {
+  private func withFullPath<Value>(_ file: FilePath, _ body: (String) throws(Errno) -> Value)
+    throws(DiskError) -> Value
+  {
+    do { return try body("\(rootDirectory(of: file))/\(file.text)") } catch {
       throw error == .notFound ? .notFound(file) : .failed(file, errno: error.rawValue)
     }
   }

@@ -26,8 +26,7 @@ final class StartupRepair {
 
   init(
     _ configuration: StoreConfiguration, _ memberConfiguration: MemberConfiguration,
-    _ clusterIdentity: ClusterIdentity,
-    transport: PeerTransport, disk: any Disk
+    _ clusterIdentity: ClusterIdentity, transport: PeerTransport, disk: any Disk
   ) {
     (self.configuration, self.memberConfiguration, self.clusterIdentity) = (
       configuration, memberConfiguration, clusterIdentity
@@ -64,8 +63,7 @@ final class StartupRepair {
     // Write the rebuild marker only after the cluster has replaced this member. Until then, an
     // operator can still restore the damaged file by hand.
     _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity)
-      .determineIdentity(
-        transport.channelSettings, loop: transport.loop)
+      .determineIdentity(transport.channelSettings, loop: transport.loop)
     try saveClusterIdentity(named: MemberRebuild.marker)
     return isCancelled ? .exit(code: 0) : .rebuild
   }
@@ -134,9 +132,7 @@ final class StartupRepair {
   }
 
   private func saveClusterIdentity(named name: String) throws(StartError) {
-    do throws(Errno) {
-      try clusterIdentity.write(in: directory, named: name)
-    } catch {
+    do throws(Errno) { try clusterIdentity.write(in: directory, named: name) } catch {
       throw .dataDirectory(directory, error)
     }
   }

@@ -64,9 +64,7 @@ enum ForceNewClusterOperation {
       return nil
     case (true, false):
       let memberList: MemberList?
-      do {
-        memberList = try StoreMember.forceNewCluster(memberConfiguration, disk: disk)
-      } catch {
+      do { memberList = try StoreMember.forceNewCluster(memberConfiguration, disk: disk) } catch {
         throw .member(error, directory: directory)
       }
       try wrappingDirectoryError(directory) { () throws(Errno) in

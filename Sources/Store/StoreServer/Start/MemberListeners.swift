@@ -51,9 +51,7 @@ final class MemberListeners {
   func open(for peers: PeerTransport) throws(StartError) {
     for url in configuration.listenPeerURLs {
       let (address, families) = try listenAddress(of: url)
-      do {
-        try peers.accept(from: openListeningSocket(url, address, families), at: url)
-      } catch {
+      do { try peers.accept(from: openListeningSocket(url, address, families), at: url) } catch {
         throw .cannotListen(url.text, error)
       }
     }

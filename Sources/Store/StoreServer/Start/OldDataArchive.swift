@@ -18,9 +18,7 @@ enum OldDataArchive {
       ![
         lostAndFound, retained, ForceNewClusterOperation.marker,
         GeneratedCertificate.parentDirectory,
-      ]
-      .contains(name)
-        && !name.hasPrefix(prefix)
+      ].contains(name) && !name.hasPrefix(prefix)
     }
     guard !names.isEmpty else { return nil }
     let archivePath = "\(directory)/\(prefix)\(reason)-\(Machine.wallTime().milliseconds)"

@@ -138,8 +138,7 @@ extension StartError {
         + "Correct --name, the peer URLs or --data-dir. Nothing was changed."
     case .identityLost(let remains):
       "data directory \(directory) contains \(remains.text), but its member identity file "
-        + "(\"member\") is missing. "
-        + lostMemberAdvice
+        + "(\"member\") is missing. " + lostMemberAdvice
     case .corrupt(let file, let offset):
       "\(directory)/\(file.text) is damaged\(offset > 0 ? " at byte \(offset)" : "")."
         + (error.damagedPart == nil ? " " + lostMemberAdvice : "")
@@ -194,7 +193,6 @@ extension StartError {
 
   private static let lostMemberAdvice =
     "This member cannot start, because the damaged data may include Raft votes and "
-    + "acknowledged writes. "
-    + replacementAdvice(of: "NAME")
+    + "acknowledged writes. " + replacementAdvice(of: "NAME")
     + " If there are no other members, restore a backup. Nothing was changed."
 }

@@ -51,8 +51,7 @@ public enum StoreProcess {
     }
     // An upgrade may have deleted the file since the process started.
     let program = Files.exists(path) ? path : "/proc/self/exe"
-    throw .system(
-      "cannot re-execute the keelson binary", Process.exec([program] + arguments))
+    throw .system("cannot re-execute the keelson binary", Process.exec([program] + arguments))
   }
 
   /// How long the process waits at exit for its log to be written.
@@ -226,9 +225,7 @@ public enum StoreProcess {
       try files?.generated?.generateIfNeeded(logger)
     }
     let settings: ChannelSettings
-    do {
-      settings = try PeerTransport.makeChannelSettings(configuration, workers).dial
-    } catch {
+    do { settings = try PeerTransport.makeChannelSettings(configuration, workers).dial } catch {
       throw .tls(error)
     }
     try ForceNewClusterOperation.requireLostQuorum(configuration, settings, loop: loop)
@@ -340,8 +337,7 @@ public enum StoreProcess {
       peerURLs: configuration.local.peerURLs.map(\.text))
     var makeMemberConfiguration = MemberConfiguration(
       id: localMember.id, clusterID: clusterIdentity.identity.cluster,
-      initialMembers: [localMember],
-      clientURLs: configuration.advertiseClientURLs.map(\.text),
+      initialMembers: [localMember], clientURLs: configuration.advertiseClientURLs.map(\.text),
       heartbeat: configuration.heartbeatInterval, electionTicks: configuration.electionTicks)
     if !clusterIdentity.memberList.members.isEmpty {
       makeMemberConfiguration.memberList = clusterIdentity.memberList
@@ -364,9 +360,7 @@ public enum StoreProcess {
   }
 
   private static func saveAppliedMark(_ mark: AppliedMarkFile, _ logger: Logger) {
-    do {
-      try mark.saveToDisk()
-    } catch {
+    do { try mark.saveToDisk() } catch {
       logger.warn(
         "failed to save the last applied Raft index; after a reboot, this member will not "
           + "serve requests until it has found a leader",

@@ -124,14 +124,11 @@ enum MemberDirectory {
   ) -> [DiskOperation] {
     let bytes = MemberIdentity(cluster: configuration.clusterID, member: configuration.id).encoded
     let start: [DiskOperation] = [
-      .create(temporaryIdentity, size: bytes.count),
-      .write(temporaryIdentity, offset: 0, bytes),
-      .sync(temporaryIdentity),
-      .syncDirectory(nil),
+      .create(temporaryIdentity, size: bytes.count), .write(temporaryIdentity, offset: 0, bytes),
+      .sync(temporaryIdentity), .syncDirectory(nil),
     ]
     return start + leftovers.map { .remove($0) } + [
       .makeDirectory(checkpoints), .syncDirectory(nil),
-    ]
-      + contents + [.rename(temporaryIdentity, to: identity), .syncDirectory(nil)]
+    ] + contents + [.rename(temporaryIdentity, to: identity), .syncDirectory(nil)]
   }
 }

@@ -49,10 +49,8 @@ extension StoreMember {
   }
 
   private init(
-    _ configuration: MemberConfiguration, _ raft: RaftNode,
-    _ stored: consuming StoredMemberState, _ progress: RecoveredProgress,
-    _ watermarks: PeerWatermarks, time: ClockReading,
-    random: PRNG
+    _ configuration: MemberConfiguration, _ raft: RaftNode, _ stored: consuming StoredMemberState,
+    _ progress: RecoveredProgress, _ watermarks: PeerWatermarks, time: ClockReading, random: PRNG
   ) {
     var random = random
     self.configuration = configuration

@@ -15,8 +15,7 @@ extension StoreMember {
   /// restored from the same backup.
   public static func restore(
     _ backup: consuming KeySpace, as configuration: MemberConfiguration,
-    among memberList: MemberList,
-    skippingRevisions skipped: Int64, disk: any Disk, salt: UInt64
+    among memberList: MemberList, skippingRevisions skipped: Int64, disk: any Disk, salt: UInt64
   ) throws(MemberError) {
     try initializeDataDirectory(configuration, [], disk, salt: salt)
     var state = backup

@@ -18,8 +18,7 @@ struct JSONScanner {
 
   func makeError(_ reason: Failure.Reason) -> Failure { Failure(reason: reason, offset: offset) }
 
-  @inline(never)
-  func expectationError(_ description: String) -> Failure {
+  @inline(never) func expectationError(_ description: String) -> Failure {
     makeError(offset < text.count ? .expected(description) : .unexpectedEnd)
   }
 

@@ -102,9 +102,8 @@ public struct CheckpointRepair {
       transfer = Transfer()
       return requestNextChunks()
     }
-    guard case .chunk(_, let file, let offset, let total, let chunk) = frame,
-      file == transfer.file, offset == transfer.buffer.count,
-      total <= SnapshotReceiver.manifestBytesMax
+    guard case .chunk(_, let file, let offset, let total, let chunk) = frame, file == transfer.file,
+      offset == transfer.buffer.count, total <= SnapshotReceiver.manifestBytesMax
     else { return }
     transfer.buffer.write(chunk)
     (transfer.idleTicks, transfer.expectedChunks) = (0, transfer.expectedChunks - 1)

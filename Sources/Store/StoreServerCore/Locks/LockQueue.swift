@@ -27,8 +27,7 @@ struct LockQueue {
     }
     return TxnRequest(
       compare: [Self.createRevisionComparison(key, at: 0)],
-      success: [put, RequestOp(request: .range(count))],
-      failure: existing)
+      success: [put, RequestOp(request: .range(count))], failure: existing)
   }
 
   /// Deletes a contender's key, unless it holds the lock by now. The client may have repeated its

@@ -23,9 +23,7 @@ extension StoreMember {
     } else if method == .proclaim || method == .resign {
       // A ResignRequest is a ProclaimRequest without the value.
       let request: ProclaimRequest = try RequestValidator.decode(body)
-      guard let leader = request.leader else {
-        return output.end(origin, .leaderKeyMissing)
-      }
+      guard let leader = request.leader else { return output.end(origin, .leaderKeyMissing) }
       write =
         method == .proclaim
         ? LockQueue.proclaimTransaction(request.value, as: leader)

@@ -36,9 +36,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     }
     guard let colon = authority.lastIndex(of: ":"), colon != authority.startIndex,
       let port = UInt16(authority[authority.index(after: colon)...])
-    else {
-      throw MemberURLError(text: String(trimmed), reason: .hostAndPort)
-    }
+    else { throw MemberURLError(text: String(trimmed), reason: .hostAndPort) }
     var host = authority[..<colon]
     if host.hasPrefix("["), host.hasSuffix("]") {
       host = host.dropFirst().dropLast()

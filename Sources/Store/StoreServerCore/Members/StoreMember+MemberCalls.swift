@@ -16,9 +16,7 @@ extension StoreMember {
     if needsURLs, !MemberURL.areValidPeerURLs(change.member.peerURLs) {
       return output.end(origin, .invalidMemberURLs)
     }
-    guard isSupportedByAllMembers(change) else {
-      return output.end(origin, .notCapable)
-    }
+    guard isSupportedByAllMembers(change) else { return output.end(origin, .notCapable) }
     propose(.memberChange, change.encoded, identity, for: .memberChange(origin, change))
   }
 

@@ -101,8 +101,7 @@ extension StoreMember {
   }
 
   /// Updates `membership.peers` from the applied state and the latest member list, and returns it.
-  @discardableResult
-  mutating func recomputePeers() -> PeerSet {
+  @discardableResult mutating func recomputePeers() -> PeerSet {
     if let memberList = keySpace.memberList, memberList.version > membership.memberList.version {
       membership.memberList = memberList
     }
@@ -135,9 +134,7 @@ extension StoreMember {
     guard validator.memberList[configuration.id] != nil else { return transferLeadership() }
     guard let next = validator.nextConfiguration, next != raft.configuration else { return }
     var raftEffects: [RaftEffect] = []
-    do throws(ProposalError) {
-      _ = try raft.proposeConfiguration(next, into: &raftEffects)
-    } catch {
+    do throws(ProposalError) { _ = try raft.proposeConfiguration(next, into: &raftEffects) } catch {
       // The previous change is still in progress. The next tick retries.
       return
     }

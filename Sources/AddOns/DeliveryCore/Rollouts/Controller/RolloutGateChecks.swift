@@ -35,8 +35,7 @@ struct RolloutGateChecks {
     else { return }
     let names = Placeholders(
       canary: workload.replicaSetName(of: attempt.candidate),
-      stable: workload.replicaSetName(of: progress.stable),
-      namespace: rollout.namespace)
+      stable: workload.replicaSetName(of: progress.stable), namespace: rollout.namespace)
     for (name, run) in attempt.pendingRuns where run.due <= now {
       switch run.gate.check {
       case .query(let query, let condition):

@@ -33,8 +33,7 @@ struct ServiceWeights {
     let sets =
       pair.needsWeights
       ? RolloutAndDeployment.replicaSets(
-        ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache)
-      : []
+        ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache) : []
     self.init(of: RolloutAndDeployment.services(selecting: sets, in: cache), in: cache)
     if pair.needsWeights { checkPreviewService(of: pair, in: cache) }
   }

@@ -110,8 +110,7 @@ struct RolloutAndDeployment {
   /// it has a template, and then in the Deployment.
   var templateRevertWrites: [APIWrite] {
     guard let progress, let deployment, let target = workload?.target,
-      target == progress.rolledBack,
-      let template = workload?[progress.desiredVersion]?.template
+      target == progress.rolledBack, let template = workload?[progress.desiredVersion]?.template
     else { return [] }
     return [
       FollowedCollection.rollouts.templateWrite(of: rollout, to: template),

@@ -34,9 +34,7 @@ struct SuccessCondition: Hashable {
   /// condition.
   func evaluate(_ response: Result<Bytes, APIFailure>) -> GateMeasurement {
     let data: JSONValue?
-    do {
-      data = try JSONValue(response: response.get(), status: 200)["data"]
-    } catch {
+    do { data = try JSONValue(response: response.get(), status: 200)["data"] } catch {
       if error.status == 404 {
         return .bad("monitoring is not enabled; run: keelson addon enable monitoring")
       }

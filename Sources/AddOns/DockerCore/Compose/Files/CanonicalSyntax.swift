@@ -13,8 +13,7 @@ enum CanonicalSyntax {
     (
       "expose.* environment.* labels.* annotations.* sysctls.* build.args.* deploy.labels.* group_add.* ports.*.published",
       { .string(try $0.text()) }
-    ),
-    ("command entrypoint", { .array(try $0.commandWords().map(JSONValue.string)) }),
+    ), ("command entrypoint", { .array(try $0.commandWords().map(JSONValue.string)) }),
     ("init privileged read_only stdin_open tty", { .bool(try $0.boolean()) }),
     ("scale deploy.replicas healthcheck.retries ports.*.target", { .integer(try $0.integer()) }),
     (
@@ -25,8 +24,7 @@ enum CanonicalSyntax {
     (
       "healthcheck.interval healthcheck.timeout healthcheck.start_period healthcheck.start_interval",
       canonicalDuration
-    ),
-    ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", canonicalDuration),
+    ), ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", canonicalDuration),
     ("healthcheck.test", { $0.json.string == nil ? $0.json : ["CMD-SHELL", $0.json] }),
     ("ports.*", { fillingDefaults($0, with: ["mode": "ingress", "protocol": "tcp"]) }),
     (
@@ -74,9 +72,7 @@ enum CanonicalSyntax {
   /// An invalid value is left unchanged, and is reported where it is read.
   private static func apply(
     _ convert: Conversion, to field: ComposeField, at path: ArraySlice<Substring>
-  )
-    -> ComposeField
-  {
+  ) -> ComposeField {
     guard let name = path.first else {
       return field.isNull ? field : (try? field.withValue(convert(field))) ?? field
     }

@@ -31,8 +31,7 @@ struct DotEnvFile {
   /// Returns the file's variables. A value may reference the `outer` variables, or else those of
   /// earlier lines. A raw file has neither quotes nor interpolation.
   mutating func parseEntries(outer: inout VariableInterpolator, isRaw: Bool = false)
-    throws(ComposeFinding)
-    -> [String: String]
+    throws(ComposeFinding) -> [String: String]
   {
     var entries: [String: String] = [:]
     var visible = outer

@@ -177,9 +177,7 @@ struct LongSyntaxNormalizer {
     for entry in try written.list() {
       let text = try entry.text()
       guard case (let host, let address?) = text.splitOnce(at: text.contains(byte: "=") ? "=" : ":")
-      else {
-        throw entry.unexpectedValueError("HOST:ADDRESS")
-      }
+      else { throw entry.unexpectedValueError("HOST:ADDRESS") }
       mapping[host] = entry.withValue(
         .array((mapping[host]?.json.array ?? []) + [.string(address)]))
     }

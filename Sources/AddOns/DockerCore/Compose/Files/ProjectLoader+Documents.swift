@@ -95,9 +95,7 @@ extension ProjectLoader {
 
   private mutating func resolveExtends(
     _ service: ComposeField, in own: ComposeField, base: String, depth: Int
-  )
-    throws(ComposeFinding) -> ComposeField
-  {
+  ) throws(ComposeFinding) -> ComposeField {
     guard let written = service["extends"] else { return service }
     guard depth < Self.depthMax else {
       throw written.error("circular `extends` reference between services")
@@ -122,8 +120,7 @@ extension ProjectLoader {
 
   /// Loads an included file as a separate project, with its own directory and `.env`.
   private mutating func loadInclude(_ written: ComposeField, base: String, depth: Int)
-    throws(ComposeFinding)
-    -> ComposeField
+    throws(ComposeFinding) -> ComposeField
   {
     guard depth < Self.depthMax else {
       throw written.error("circular `include` reference between files")
@@ -146,8 +143,7 @@ extension ProjectLoader {
   /// Completes a service with the values from its `env_file`s, the caller's environment and its
   /// base directory.
   private mutating func completeService(_ written: ComposeField, base: String)
-    throws(ComposeFinding)
-    -> ComposeField
+    throws(ComposeFinding) -> ComposeField
   {
     var service = written
     var environment = service.withValue([:])

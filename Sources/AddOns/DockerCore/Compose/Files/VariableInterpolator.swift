@@ -34,8 +34,7 @@ struct VariableInterpolator {
   }
 
   mutating func expand(_ text: Substring, at location: String, depth: Int = 0)
-    throws(ComposeFinding)
-    -> String
+    throws(ComposeFinding) -> String
   {
     var (result, rest) = ("", text)
     while let character = rest.popFirst() {
@@ -101,8 +100,7 @@ struct VariableInterpolator {
   }
 
   private static func readBracedExpression(_ rest: inout Substring, at location: String)
-    throws(ComposeFinding)
-    -> Substring
+    throws(ComposeFinding) -> Substring
   {
     var open = 0
     for index in rest.indices {

@@ -5,8 +5,7 @@ extension ComposeSchema {
     rejected: ["models": "define a service that runs the AI model instead"],
     nested: [
       "networks": mappingSchema(network), "volumes": mappingSchema(volume),
-      "secrets": mappingSchema(file),
-      "configs": mappingSchema(file),
+      "secrets": mappingSchema(file), "configs": mappingSchema(file),
     ])
 
   static let service = ComposeSchema(
@@ -41,8 +40,7 @@ extension ComposeSchema {
         supported: "target published host_ip protocol mode name app_protocol", isListElement: true),
       "healthcheck": ComposeSchema(
         supported: "test interval timeout retries start_period start_interval disable"),
-      "depends_on": mappingSchema(
-        ComposeSchema(supported: "condition required restart")),
+      "depends_on": mappingSchema(ComposeSchema(supported: "condition required restart")),
     ])
 
   private static let devices = "list the device files under `devices`"

@@ -48,8 +48,7 @@ public struct ComposeVolume: Hashable, Sendable {
   static func anonymous(at target: String, of service: Service) -> ComposeVolume {
     ComposeVolume(
       name: "\(service.name)-\(KubernetesNames.shortChecksum(target))",
-      location: service.field.location,
-      owner: service.objectName)
+      location: service.field.location, owner: service.objectName)
   }
 }
 

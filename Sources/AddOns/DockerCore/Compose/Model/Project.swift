@@ -67,9 +67,7 @@ public struct Project: Sendable {
 
   private mutating func addService(
     _ name: String, namedBy reference: ComposeField, path: [String] = []
-  )
-    throws(ComposeFinding)
-  {
+  ) throws(ComposeFinding) {
     guard service(named: name) == nil else { return }
     guard let field = document["services"]?[name] else {
       throw reference.error("no such service: \(name)")

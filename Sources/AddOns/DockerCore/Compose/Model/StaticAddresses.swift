@@ -48,8 +48,7 @@ struct StaticAddresses {
   }
 
   private static func parseAddress(_ field: ComposeField, on network: ComposeField?)
-    throws(ComposeFinding)
-    -> (IPAddress, IPRange)
+    throws(ComposeFinding) -> (IPAddress, IPRange)
   {
     guard try network?["external"]?.boolean() != true,
       ["bridge", "overlay"].contains(try network?["driver"]?.text() ?? "bridge")

@@ -32,8 +32,7 @@ extension ProjectTranslation {
     return [
       "metadata": .omittingEmpty([
         "labels": .dictionary(labels), "annotations": .dictionary(annotations),
-      ]),
-      "spec": .omittingEmpty(spec, and: service.settings.pod.json),
+      ]), "spec": .omittingEmpty(spec, and: service.settings.pod.json),
     ]
   }
 
@@ -55,8 +54,7 @@ extension ProjectTranslation {
     let fields: JSONValue = [
       "name": .string(service.objectName), "image": .string(image(of: service)),
       "command": .stringArray(command.map(Self.escapingVariables)),
-      "args": .stringArray(arguments.map(Self.escapingVariables)),
-      "env": environment(of: service),
+      "args": .stringArray(arguments.map(Self.escapingVariables)), "env": environment(of: service),
       "ports": containerPorts(of: service), "volumeMounts": .array(mounts),
       "readinessProbe": service.healthCheck.map(readinessProbe) ?? .null,
     ]

@@ -42,8 +42,7 @@ public struct BuiltImages: Sendable {
   private static func cacheKey(_ build: ComposeBuildSettings) -> String {
     let settings: JSONValue = [
       .string(build.context), .string(build.inlineDockerfile ?? build.dockerfile),
-      .dictionary(build.arguments),
-      .optionalString(build.target),
+      .dictionary(build.arguments), .optionalString(build.target),
     ]
     return KubernetesNames.shortChecksum(settings.text())
   }

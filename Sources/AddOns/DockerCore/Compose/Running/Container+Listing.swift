@@ -72,9 +72,8 @@ extension Container {
       "Project": .optionalString(
         workload.object.annotation(ComposeMetadata.projectName) ?? workload.address.namespace),
       "Image": .string(image), "State": .string(stateName), "Status": .string(statusText),
-      "Health": .string(healthStatus(in: workload, at: now)),
-      "ExitCode": .integer(exitCode ?? 0), "Restarts": .integer(restarts),
-      "Publishers": .array(publishers),
+      "Health": .string(healthStatus(in: workload, at: now)), "ExitCode": .integer(exitCode ?? 0),
+      "Restarts": .integer(restarts), "Publishers": .array(publishers),
       "Ports": .string(ports.map(\.description).joined(separator: ", ")),
     ]
   }

@@ -26,8 +26,7 @@ public struct ImageVolumes: Sendable {
       let existing = workload(of: service)
       let isGuessed =
         AnyKind.Workload(value: existing).spec.replicas != nil
-        && existing.annotation(ComposeMetadata.restarts) == nil
-        && runningPod(of: service) != nil
+        && existing.annotation(ComposeMetadata.restarts) == nil && runningPod(of: service) != nil
       self.translation.project.services[index].keepsDeployment = isGuessed
     }
   }
@@ -128,8 +127,7 @@ public struct ImageVolumes: Sendable {
   /// Returns the service with its image's volumes and health check added. `report` is nil if the
   /// image's settings are unknown.
   private func applyingImageSettings(_ report: InspectedImageSettings?, in service: Service)
-    throws(ComposeFinding)
-    -> Service
+    throws(ComposeFinding) -> Service
   {
     var mounted = service
     mounted.imageReport = report

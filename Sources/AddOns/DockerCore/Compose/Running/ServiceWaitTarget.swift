@@ -101,13 +101,11 @@ public struct ServiceWaitTarget: Sendable {
     // Ignore finished pods of a Deployment, which retains the pods that a node shutdown has
     // terminated.
     case .started:
-      container.hasRun && !container.isSuspended
-        && !(container.isFinished && spec.replicas != nil)
+      container.hasRun && !container.isSuspended && !(container.isFinished && spec.replicas != nil)
     case .completed: container.exitCode == 0
     case .healthy:
       container.state == .running(isReady: true)
-        || container.isFinished && container.exitCode == 0 && !hasCheck
-          && spec.replicas == nil
+        || container.isFinished && container.exitCode == 0 && !hasCheck && spec.replicas == nil
     }
   }
 }

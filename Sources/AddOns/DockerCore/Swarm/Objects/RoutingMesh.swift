@@ -31,8 +31,7 @@ public struct RoutingMesh {
     state.networkServices.compactMap { service in
       let current = service[at: "spec.externalIPs"]
       guard service.objectLabels[SwarmMetadata.managed] != nil, !current.isNull,
-        current != addresses,
-        !state.nodes.isEmpty
+        current != addresses, !state.nodes.isEmpty
       else { return nil }
       return ObjectAddress(of: service).map { .patch($0, ["spec": ["externalIPs": addresses]]) }
     }
@@ -40,8 +39,7 @@ public struct RoutingMesh {
 
   /// Returns the Services that publish the ports and select the pods with these labels.
   func services(for ports: [ComposePort], of spec: SwarmServiceSpec, labels: JSONValue)
-    throws(SwarmError)
-    -> [JSONValue]
+    throws(SwarmError) -> [JSONValue]
   {
     for port in ports { try checkIsFree(port, for: spec) }
     return [false, true].compactMap { isNodePort -> JSONValue? in

@@ -151,8 +151,7 @@ extension SwarmServiceSpec {
   fileprivate mutating func selectSecretAndConfigCopies(in state: SwarmState) throws(SwarmError)
     -> [JSONValue]
   {
-    let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(
-      \.name)
+    let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(\.name)
     var created: [JSONValue] = []
     var chosen: JSONValue = [:]
     for kind in SwarmSecretOrConfig.Kind.allCases {

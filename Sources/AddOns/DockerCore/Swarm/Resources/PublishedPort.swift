@@ -31,8 +31,7 @@ struct PublishedPort: CustomStringConvertible {
   var inspection: JSONValue {
     [
       "Protocol": .string(transport), "TargetPort": .integer(target),
-      "PublishedPort": .integer(number),
-      "PublishMode": "ingress",
+      "PublishedPort": .integer(number), "PublishMode": "ingress",
     ]
   }
 }

@@ -41,8 +41,7 @@ public struct SwarmSecretOrConfig: SwarmResource {
     object = ObjectAddress(
       "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace,
       name: KubernetesNames.dnsLabel(name)
-    )
-    .makeObject(["metadata": ["labels": [SwarmMetadata.original: ""]]])
+    ).makeObject(["metadata": ["labels": [SwarmMetadata.original: ""]]])
     object[at: kind.contentPath] = .string(Base64.encode(content))
     let pairs = labels.map { $0.splitOnce(at: "=") }.map { ($0.head, $0.tail ?? "") }
     object.record = ["name": .string(name), "labels": .dictionary(Dictionary(pairs) { $1 })]
@@ -63,8 +62,7 @@ public struct SwarmSecretOrConfig: SwarmResource {
     let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
     var copy = ObjectAddress(
       "v1", kind.objectKind, namespace: namespace, name: KubernetesNames.dnsLabel(name)
-    )
-    .makeObject(["immutable": true])
+    ).makeObject(["immutable": true])
     copy[at: "metadata.labels"] = [SwarmMetadata.copyOf: .string(object.name)]
     copy[at: kind.contentPath] = object[at: kind.contentPath]
     return copy

@@ -50,8 +50,7 @@ extension SwarmServiceSpec {
 
   /// Applies the given flags, and returns the warnings and errors for the resulting spec.
   public mutating func apply(_ values: FlagValues, environment: [String: String])
-    throws(ComposeFinding)
-    -> [ComposeFinding]
+    throws(ComposeFinding) -> [ComposeFinding]
   {
     func givenValues(_ flags: String...) -> [String] {
       flags.filter(values.isGiven).flatMap(values.repeatedValues)

@@ -101,8 +101,7 @@ extension SwarmServiceSpec {
   var record: JSONValue {
     [
       "stack": .optionalString(stack), "key": .string(key), "settings": settings,
-      "definitions": definitions,
-      "copies": copies, "forced": .integer(forcedCount),
+      "definitions": definitions, "copies": copies, "forced": .integer(forcedCount),
     ]
   }
 }

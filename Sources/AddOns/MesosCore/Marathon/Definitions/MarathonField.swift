@@ -61,8 +61,7 @@ final class MarathonField {
   /// The value in seconds, at most one year.
   var seconds: Int? { integer(0...31_536_000) }
 
-  @discardableResult
-  func readChoice(_ words: String...) -> String? {
+  @discardableResult func readChoice(_ words: String...) -> String? {
     rejectIfWrongType(words.first { $0 == value.string }, words.joined(separator: " or "))
   }
 

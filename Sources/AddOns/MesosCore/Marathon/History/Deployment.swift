@@ -56,9 +56,8 @@ struct Deployment: Equatable {
   var json: JSONValue {
     [
       "id": .string(id), "version": .marathonTimestamp(version),
-      "affectedApps": .stringArray(apps.keys.sorted()),
-      "affectedPods": [], "steps": .array(stepsJSON),
-      "currentActions": .array(currentActions.map(\.json)),
+      "affectedApps": .stringArray(apps.keys.sorted()), "affectedPods": [],
+      "steps": .array(stepsJSON), "currentActions": .array(currentActions.map(\.json)),
       "currentStep": .integer(min(stepsDone + 1, steps.count)), "totalSteps": .integer(steps.count),
     ]
   }

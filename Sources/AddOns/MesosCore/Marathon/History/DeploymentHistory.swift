@@ -72,9 +72,7 @@ struct DeploymentHistory {
     let time = WallTime(rfc3339: version)
     let last = deployments.dropFirst(max(oldCount - 1, 0)).first { $0.version == time }
     guard let past = last.map({ historyUpToDeployment($0.number) }), past.tree.groups[id] != nil
-    else {
-      throw .notFound("Group", id, version: version)
-    }
+    else { throw .notFound("Group", id, version: version) }
     return past
   }
 

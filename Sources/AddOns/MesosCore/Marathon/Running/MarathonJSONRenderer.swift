@@ -166,8 +166,7 @@ struct MarathonJSONRenderer {
     let rejections = reasons.sorted().map { reason -> JSONValue in ["reason": .string(reason)] }
     return [
       "app": app.json, "count": .integer(missing), "since": .marathonTimestamp(app.version),
-      "delay": delay,
-      "processedOffersSummary": ["rejectSummaryLastOffers": .array(rejections)],
+      "delay": delay, "processedOffersSummary": ["rejectSummaryLastOffers": .array(rejections)],
     ]
   }
 }

@@ -38,10 +38,9 @@ struct FreeNodeCapacity {
       capacities[pod.info.requirements.pinnedNode ?? ""]?.isReleasing = true
     }
     let waiting = pods.filter(\.isWaiting)
-    return capacities.values
-      .filter { $0.podsLeft > 0 && !$0.isReleasing }
-      .filter { capacity in !waiting.contains { capacity.wouldDelay($0, now: now) } }
-      .sorted { $0.node.name < $1.node.name }
+    return capacities.values.filter { $0.podsLeft > 0 && !$0.isReleasing }.filter { capacity in
+      !waiting.contains { capacity.wouldDelay($0, now: now) }
+    }.sorted { $0.node.name < $1.node.name }
   }
 
   private mutating func subtract(_ resources: Resources) {

@@ -77,8 +77,7 @@ extension Master {
 
   /// Returns the framework's stream, and throws unless the caller is its subscriber.
   private func subscriberStream(of id: String, named streamID: String?, for user: String)
-    throws(CallError)
-    -> CallID
+    throws(CallError) -> CallID
   {
     guard let subscription = try framework(id, for: user)?.subscription else {
       throw CallError("the framework \(id) is not subscribed; call SUBSCRIBE first", status: 403)

@@ -50,8 +50,7 @@ extension SchedulerCall.Action {
     case "ACCEPT", "DECLINE":
       self = .accept(
         offers: try body["offer_ids"].readRepeated().map { id throws(CallError) in try id.readID()
-        },
-        tasks: try Self.tasksToLaunch(of: body["operations"]),
+        }, tasks: try Self.tasksToLaunch(of: body["operations"]),
         refuseSeconds: try body["filters"]["refuse_seconds"].readSeconds(default: 5))
     case "REVIVE": self = .revive
     case "SUPPRESS": self = .suppress

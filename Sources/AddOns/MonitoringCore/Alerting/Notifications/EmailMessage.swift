@@ -76,8 +76,7 @@ struct EmailMessage: Sendable {
       let text = Array(
         template.expand(
           message, escape: MessageFieldTemplate.htmlEscaper(subtype == "html" ? "&<>\"'" : "")
-        )
-        .utf8)
+        ).utf8)
       lines += [
         "--part", "Content-Type: text/\(subtype); charset=utf-8",
         "Content-Transfer-Encoding: base64", "",

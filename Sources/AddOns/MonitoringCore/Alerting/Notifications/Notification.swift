@@ -16,14 +16,10 @@ struct Notification {
     let alertsMax: Int? = if case .webhook(let count) = integration.format { count } else { nil }
     let shown = alerts.prefix(alertsMax ?? alerts.count)
     let message: JSONValue = [
-      "receiver": .string(integration.receiver),
-      "status": firing.isEmpty ? "resolved" : "firing",
-      "alerts": .array(Array(shown)),
-      "groupLabels": JSONValue(labels: groupLabels),
-      "commonLabels": commonLabels(\.labels),
-      "commonAnnotations": commonLabels(\.annotations),
-      "externalURL": .string(externalURL),
-      "version": "4",
+      "receiver": .string(integration.receiver), "status": firing.isEmpty ? "resolved" : "firing",
+      "alerts": .array(Array(shown)), "groupLabels": JSONValue(labels: groupLabels),
+      "commonLabels": commonLabels(\.labels), "commonAnnotations": commonLabels(\.annotations),
+      "externalURL": .string(externalURL), "version": "4",
       "groupKey": .string("\(integration.receiver):\(groupLabels.fingerprint)"),
       "truncatedAlerts": .number(JSONNumber(Int64(alerts.count - shown.count))),
     ]

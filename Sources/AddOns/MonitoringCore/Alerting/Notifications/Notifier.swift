@@ -77,9 +77,7 @@ struct Notifier: Sendable {
   /// Only the first of consecutive failures returns a warning.
   mutating func handleDeliveryResult(
     _ integration: ReceiverIntegration, _ result: ReceiverIntegration.DeliveryResult, now: Int64
-  )
-    -> AlertingWarning?
-  {
+  ) -> AlertingWarning? {
     func warning(_ text: String) -> AlertingWarning {
       AlertingWarning(
         origin: integration.origin, reason: .notificationFailed,

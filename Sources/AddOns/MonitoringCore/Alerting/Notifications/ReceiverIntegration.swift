@@ -42,8 +42,7 @@ public struct ReceiverIntegration: Sendable {
   /// Throws if the entry cannot be used. Non-fatal errors are added to `errors`.
   init(
     _ field: JSONField, kind: Kind, origin: SourceObjectReference, receiver name: String,
-    index: Int,
-    errors: inout [JSONFieldError]
+    index: Int, errors: inout [JSONFieldError]
   ) throws(JSONFieldError) {
     switch kind {
     case .slack: format = .slack(try SlackMessage(field, errors: &errors))

@@ -36,8 +36,7 @@ struct RuleGroup: Sendable {
     errors += group.ignoredMemberErrors(beside: Self.fields)
     self.origin = origin
     name = group["name"].text
-    intervalMilliseconds =
-      group["interval"].milliseconds(atLeast: 1000, errors: &errors) ?? 30_000
+    intervalMilliseconds = group["interval"].milliseconds(atLeast: 1000, errors: &errors) ?? 30_000
     offsetMilliseconds = group["query_offset"].milliseconds(errors: &errors) ?? 0
     limit = Int(group["limit"].value.int64 ?? 0)
     var counts: [String: Int] = [:]

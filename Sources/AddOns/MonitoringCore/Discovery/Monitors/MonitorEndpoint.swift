@@ -79,8 +79,7 @@ struct MonitorEndpoint {
   private func labels(of candidate: ScrapeCandidate) -> Labels {
     var labels: Labels = [
       "namespace": candidate.namespace, "service": candidate.service?.name ?? "",
-      "pod": candidate.pod?.name ?? "", "container": candidate.container.name,
-      "endpoint": portName,
+      "pod": candidate.pod?.name ?? "", "container": candidate.container.name, "endpoint": portName,
     ]
     if let target = candidate.endpoint.targetRef, target.kind == "Node" {
       labels["node"] = target.name

@@ -89,10 +89,9 @@ struct RehearsalObjectReader {
   }
 
   /// Returns the number of objects.
-  @discardableResult
-  private func listObjects(_ path: String, each body: (JSONValue) -> Void = { _ in }) async throws
-    -> Int
-  {
+  @discardableResult private func listObjects(
+    _ path: String, each body: (JSONValue) -> Void = { _ in }
+  ) async throws -> Int {
     var (count, token) = (0, "")
     repeat {
       let page = try await getJSON(path, query: "?limit=\(Self.pageSize)&continue=\(token)")

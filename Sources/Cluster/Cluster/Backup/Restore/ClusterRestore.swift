@@ -19,9 +19,7 @@ struct ClusterRestore {
 
   /// Returns after the cluster is ready.
   func run() async throws -> RestoreTarget {
-    do {
-      return try await restore()
-    } catch let rejection as RestoreRejection {
+    do { return try await restore() } catch let rejection as RestoreRejection {
       throw CommandError(
         "cannot restore \(archive.name): \(rejection.message)", advice: rejection.advice)
     }

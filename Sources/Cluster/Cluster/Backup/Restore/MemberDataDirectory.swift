@@ -20,9 +20,7 @@ struct MemberDataDirectory {
 
   /// Whether the member has data. A directory that cannot be read may have some.
   var exists: Bool {
-    do {
-      return try Files.list(path).contains(where: Self.isCurrentDataEntry)
-    } catch {
+    do { return try Files.list(path).contains(where: Self.isCurrentDataEntry) } catch {
       return error != .notFound
     }
   }

@@ -52,9 +52,8 @@ struct RestoreNotice {
     let hasData = plan.members.contains {
       MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists
     }
-    let response = try await BootstrapClient(directory: directory, loop: loop)
-      .callAnyServer(
-        .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
+    let response = try await BootstrapClient(directory: directory, loop: loop).callAnyServer(
+      .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
     let isReplaced = response["isReplaced"]?.bool == true || response["isRemoved"]?.bool == true
     guard isReplaced || response["hasMember"]?.bool == false else { return false }
     let restore = RestoreConflict.restoreTime(

@@ -120,11 +120,9 @@ struct S3Client {
   /// Runs `body`, and converts its errors to a message that names the operation and the fix.
   func withErrorContext<Value>(_ operation: String, _ body: () throws -> Value) throws -> Value {
     let subject = "cannot \(operation) (endpoint \(access.endpoint))"
-    do {
-      return try body()
-    } catch let error as CommandError {
-      throw error
-    } catch let error as ErrorResponse {
+    do { return try body() } catch let error as CommandError { throw error } catch let error
+      as ErrorResponse
+    {
       // Some messages repeat the access key ID, and nodes can read the errors of scheduled backups.
       let detail = [error.document["Code"], error.document["Message"]].compactMap(\.self)
         .joined(separator: ": ").replacing(bytes: access.accessKeyID, with: "ACCESS_KEY_ID")

@@ -159,9 +159,7 @@ struct BackupSettingsFlags {
         "--directory: must be outside \(directory.path), because 'keelson reset' deletes its files")
     }
     try MountChecks.requireMounted(path, for: "use the backup directory")
-    do throws(Errno) {
-      try Files.makeDirectories(path)
-    } catch {
+    do throws(Errno) { try Files.makeDirectories(path) } catch {
       throw CommandError("cannot create the backup directory \(path): \(error)")
     }
     if try Files.status(path).device == Files.status(directory.path).device {

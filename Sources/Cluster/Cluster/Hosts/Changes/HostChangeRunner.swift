@@ -51,8 +51,7 @@ struct HostChangeRunner {
     }
     var observed = HostChange.ObservedState(
       host: membership.host,
-      hosts: try HostHistory(in: directory)
-        .includingMissing(membership.servers),
+      hosts: try HostHistory(in: directory).includingMissing(membership.servers),
       addresses: all.filter { $0 == preferredAddress } + all.filter { $0 != preferredAddress })
     observed.reserved = plan.reservedAddresses
     observed.hasMemberData = plan.members.contains {
@@ -240,8 +239,7 @@ struct HostChangeRunner {
     let needed = Set(LeafCertificateSpec.all(of: plan, in: directory).map(\.name))
     var paths = LeafCertificateSpec.all(of: former, in: directory).map(\.name).filter {
       !needed.contains($0)
-    }
-    .flatMap { [directory.privateKeyFile($0), directory.certificateFile($0)] }
+    }.flatMap { [directory.privateKeyFile($0), directory.certificateFile($0)] }
     if roles.contains(.controlPlane) {
       paths += SharedCAs.keyNames.map(directory.privateKeyFile)
       paths += [directory.kubeconfig, Self.lastDeletedFile(of: .controlPlane, host, in: directory)]

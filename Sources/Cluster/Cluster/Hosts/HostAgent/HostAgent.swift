@@ -168,9 +168,7 @@ actor HostAgent: LoopActor {
   private func watchStore() async throws {
     let plan = try ClusterPlan.existing(in: directory)
     let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    do {
-      try await watchStore(store.client, from: try await store.records(), plan)
-    } catch {
+    do { try await watchStore(store.client, from: try await store.records(), plan) } catch {
       await store.client.close()
       throw error
     }

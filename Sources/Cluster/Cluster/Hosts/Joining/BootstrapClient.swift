@@ -72,8 +72,7 @@ struct BootstrapClient {
       "publicKey": try key.map(Self.publicKeyJSON) ?? .null,
       "hostSecret": key == nil ? .null : .string(try Files.read(directory.joinSecret).text),
     ]
-    return try await send(
-      key == nil ? .settings : .join, body, to: "\(server.address)", server.tls)
+    return try await send(key == nil ? .settings : .join, body, to: "\(server.address)", server.tls)
   }
 
   // MARK: - With the host's certificate
@@ -234,16 +233,12 @@ struct BootstrapClient {
     do {
       response = try await HTTPClient(loop: loop, settings: settings).send(
         "POST", URL("https://" + endpoint + call.path), body: Bytes(body.text()),
-        timeout: Self.timeout
-      )
+        timeout: Self.timeout)
     } catch {
       throw CommandError(
         "cannot connect to the control plane host at \(endpoint): \(error)",
-        advice:
-          "check that the address is a control plane host and that the port is open; "
-          + "run 'keelson status' on that host",
-        cause: .connectionFailed
-      )
+        advice: "check that the address is a control plane host and that the port is open; "
+          + "run 'keelson status' on that host", cause: .connectionFailed)
     }
     let json = try? JSONValue(parsing: response.body)
     if response.status == .notFound, json?["error"] == "this port serves only keelson join" {

@@ -67,9 +67,7 @@ struct BootstrapServer: Sendable {
       let call = BootstrapCall(rawValue: request.path.dropFirst(4).text),
       let body = try? JSONValue(parsing: request.body)
     else { return (.notFound, ["error": "this port serves only keelson join"]) }
-    do {
-      return (.ok, try await handle(call, body, from: request.peer))
-    } catch {
+    do { return (.ok, try await handle(call, body, from: request.peer)) } catch {
       let rejection =
         (error as? Rejection)?.message ?? (error as? HostList.Rejection)?.message
         ?? (error as? HostChangeError)?.description
@@ -255,8 +253,7 @@ struct BootstrapServer: Sendable {
     response["host"] = host.json
     response["clusterSettings"] = try records.settings?.decrypted(in: directory).limited(
       to: host.roles
-    )
-    .json
+    ).json
     if host.roles.contains(.controlPlane) {
       response["clusterKey"] = .string(try Files.read(directory.clusterKey).text)
     }

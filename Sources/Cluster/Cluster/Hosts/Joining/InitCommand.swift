@@ -151,8 +151,7 @@ extension ClusterPlan {
     )
     try SharedCAs(
       of: self, in: directory, key: try .requireClusterKey(in: directory), generation: 1
-    )
-    .save(in: directory)
+    ).save(in: directory)
   }
 }
 

@@ -69,8 +69,7 @@ struct HostSettingsUpdate {
   {
     let upLock = try ClusterStart(
       directory: directory, loop: loop, options: try .empty(), steps: StepPrinter()
-    )
-    .acquireLock()
+    ).acquireLock()
     guard try ClusterPlan.existing(in: directory) == plan, var settings = try await lockSettings()
     else { return nil }
     let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)

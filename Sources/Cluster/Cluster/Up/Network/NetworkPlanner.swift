@@ -138,9 +138,7 @@ struct NetworkPlanner {
   private func overlapMessage(in plan: ClusterPlan) throws -> String? {
     guard let conflict = try plan.rangeOverlapMessage() else { return nil }
     let advice = "change the pod range with --cluster-cidr, or the node range with --node-cidr"
-    guard !options.ranges.isAnyGiven else {
-      throw CommandError(conflict, advice: advice)
-    }
+    guard !options.ranges.isAnyGiven else { throw CommandError(conflict, advice: advice) }
     return "\(conflict); \(advice)"
   }
 }

@@ -88,9 +88,7 @@ struct PodNetworkCheck {
 
   private func withSiteNamespace<Value>(
     _ site: ClusterNetwork.NamespaceSite, _ body: () throws -> Value
-  ) throws
-    -> Value
-  {
+  ) throws -> Value {
     guard let namespace = site.namespace else { return try body() }
     return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
   }

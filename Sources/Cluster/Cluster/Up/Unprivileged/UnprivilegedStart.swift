@@ -31,9 +31,7 @@ public enum UnprivilegedStart {
     }
     let logger = Logger(files.user.rawValue, minimum: .info)
     let root: PrivateRoot
-    do {
-      root = try preparePrivateRoot(files)
-    } catch {
+    do { root = try preparePrivateRoot(files) } catch {
       // Keep running as root, so that an upgrade does not stop a cluster whose host does not
       // support the switch. `keelson doctor` reports this.
       logger.warn(warning, ["reason": (error as? CommandError)?.message ?? "\(error)"])

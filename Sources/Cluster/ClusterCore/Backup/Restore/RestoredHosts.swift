@@ -12,8 +12,7 @@ public struct RestoredHosts: Hashable, Sendable {
   /// If the new host has the name of an old host, it takes over that host's Node and pod CIDR.
   /// Otherwise, it gets the last unused pod CIDR, because hosts that joined after the backup have
   /// the first ones.
-  public init(new newHost: Host, history: HostHistory, podRange: IPv4Range)
-    throws(RestoreRejection)
+  public init(new newHost: Host, history: HostHistory, podRange: IPv4Range) throws(RestoreRejection)
   {
     let old = history.includingMissing(HostList())
     try Self.checkConflicts(of: newHost, with: old.hosts.filter { !$0.roles.isServer })

@@ -26,14 +26,11 @@ public struct BackupRetention: Hashable, JSONRecord {
         .first(where: existing.contains)
     }
     previous = newest
-    let retained = Set(lastCopies.values)
-      .union(
-        Self.lastBackupPerPeriod(
-          settings.dailyRetention, ofPeriods: 1, among: names, series, newest)
-      )
-      .union(
-        Self.lastBackupPerPeriod(
-          settings.weeklyRetention, ofPeriods: 7, among: names, series, newest))
+    let retained = Set(lastCopies.values).union(
+      Self.lastBackupPerPeriod(settings.dailyRetention, ofPeriods: 1, among: names, series, newest)
+    ).union(
+      Self.lastBackupPerPeriod(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest)
+    )
     // Keep the backups of removed hosts while a volume is missing. After a restore on a new host,
     // they may have its only copy.
     return series.expiredBackups(

@@ -15,8 +15,7 @@ extension HostList {
   /// Returns a host's record with the address and roles of `desired`. The caller has authorized the
   /// request. No other field can change, so a host cannot take another's name or pod range.
   public func hostRecord(changedTo desired: Host, reserved: ReservedAddresses)
-    throws(HostChangeError)
-    -> Host
+    throws(HostChangeError) -> Host
   {
     guard var record = self[desired.name], record.uid == desired.uid else {
       throw .notRegistered(desired.name)

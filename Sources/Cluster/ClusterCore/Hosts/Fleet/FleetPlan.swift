@@ -91,8 +91,7 @@ public struct FleetPlan: Sendable {
     guard let report = observed.report else { return changes }
     var drift = [
       ("not running", report.stopped), ("no valid certificate", report.invalidCertificates),
-    ]
-    .filter { !$1.isEmpty }.map { "\($0) (\($1.joined(separator: ", ")))" }
+    ].filter { !$1.isEmpty }.map { "\($0) (\($1.joined(separator: ", ")))" }
     if host.roles.isServer, !report.host.isServing { drift.append("join was interrupted") }
     if !drift.isEmpty { changes.append(.start(drift: drift.joined(separator: "; "))) }
     if !report.outdated.isEmpty { changes.append(.upgrade(processes: report.outdated)) }

@@ -273,8 +273,7 @@ struct ChangesToUndo {
       }
       guard
         includesChange(entry) || origin.client == collector
-          || entry.time.milliseconds <= cleanupEnd,
-        let previous = reader.versionReplaced(by: entry)
+          || entry.time.milliseconds <= cleanupEnd, let previous = reader.versionReplaced(by: entry)
       else { continue }
       let meta = ObjectMeta(of: try reader.storedObject(previous))
       if meta.owners.contains(where: { deletedUIDs.contains($0.uid) }) { selectChange(entry) }

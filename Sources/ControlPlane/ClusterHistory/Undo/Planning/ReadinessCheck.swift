@@ -93,9 +93,8 @@ struct ReadinessCheck {
     }
     let messages = reader.request.view.events(about: key.name, in: key.namespace).map(
       CoreV1.Event.init
-    )
-    .filter { $0.involvedObject.uid == live.meta.uid && $0.type == "Warning" }
-    .map(\.message).filter { !$0.isEmpty }
+    ).filter { $0.involvedObject.uid == live.meta.uid && $0.type == "Warning" }.map(\.message)
+      .filter { !$0.isEmpty }
     guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
     else {
       let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))

@@ -123,9 +123,7 @@ struct ExpressionEvaluator {
     let allowed = min(budget, Budget.expression)
     var remaining = allowed
     defer { budget -= allowed - remaining }
-    do {
-      return .success(try expression.evaluate(values, budget: &remaining))
-    } catch {
+    do { return .success(try expression.evaluate(values, budget: &remaining)) } catch {
       return .failure(errors[error.description].map(CELRuntimeError.failed) ?? error)
     }
   }

@@ -123,8 +123,7 @@ public struct PolicyDecisions {
 
   private mutating func addAuditAnnotation(
     _ annotation: NamedExpression, _ evaluator: inout ExpressionEvaluator,
-    _ policy: AdmissionPolicy,
-    _ binding: PolicyBinding
+    _ policy: AdmissionPolicy, _ binding: PolicyBinding
   ) {
     do {
       guard case .string(let bytes) = try evaluator.value(of: annotation.expression) else { return }

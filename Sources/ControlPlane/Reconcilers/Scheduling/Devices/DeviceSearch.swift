@@ -69,8 +69,7 @@ struct DeviceSearch {
   }
 
   private mutating func matchingDevices(of option: DeviceRequestOption, at index: Int)
-    throws(FilterFailure)
-    -> [OfferedDevice]
+    throws(FilterFailure) -> [OfferedDevice]
   {
     if let known = selected[index]?[option.name] { return known }
     var found: [OfferedDevice] = []

@@ -12,8 +12,7 @@ struct NodeFilters {
     InterPodFilters.firstFailure(in: topology, by: node) == nil
       && ResourceFilters.fits(requirements, on: node)
       && StaticFilters.firstFailure(of: requirements, by: node) == nil
-      && volumes?.rejectionReason(by: node) == nil
-      && devices?.rejectionReason(by: node) == nil
+      && volumes?.rejectionReason(by: node) == nil && devices?.rejectionReason(by: node) == nil
   }
 
   /// Returns the failures of the first filter that has any, in Kubernetes' filter order.

@@ -38,8 +38,7 @@ struct NodeRanking {
   /// profile.
   mutating func bestCandidates(
     for signature: PodSchedulingSignature, _ profile: SchedulerProfile,
-    in snapshot: SchedulerSnapshot,
-    random: inout PRNG
+    in snapshot: SchedulerSnapshot, random: inout PRNG
   ) -> CandidateNodes {
     if let changed = version.flatMap(snapshot.changedNodeIndexes) {
       for nodeIndex in changed { feasible.remove(nodeIndex) }

@@ -31,8 +31,7 @@ struct SpreadScores {
   /// Spreads a pod's siblings over nodes and zones.
   init(
     _ siblingCounts: SchedulerSnapshot.SiblingCounts, _ defaults: DefaultMaxSkews,
-    _ candidates: CandidateNodes,
-    _ snapshot: SchedulerSnapshot
+    _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot
   ) {
     if let maxSkew = defaults.overNodes {
       columns.append(

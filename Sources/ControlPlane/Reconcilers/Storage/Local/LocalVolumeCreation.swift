@@ -24,8 +24,7 @@ struct LocalVolumeCreation {
     guard let claim = VolumeClaim(view.object(uid: location.claimUID)),
       LocalVolumeID(of: claim.object) == location, view[location.volumeKey] == nil,
       claim.meta.annotations[PendingClaimPlanner.provisionerAnnotation]
-        == LocalProvisioner.identity,
-      claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
+        == LocalProvisioner.identity, claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
       let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
     else { return nil }
     var request = LocalVolumeRequest(
@@ -107,8 +106,7 @@ struct LocalVolumeCreation {
         intents,
         guards: [
           .unchangedOrAbsent(location.nodeKey, in: view), .absent(.object(location.volumeKey)),
-        ],
-        event: request.makeFailureEvent("node \"\(location.node)\" \(state)"))
+        ], event: request.makeFailureEvent("node \"\(location.node)\" \(state)"))
     ])
   }
 

@@ -83,8 +83,7 @@ struct LocalVolumeSyncPlanner {
         [
           operation.desiredStateIntent(desired),
           expandingClaim.resizeStatusIntent(condition: "Resizing", at: now),
-        ],
-        event: PlannedEvent(regarding: expandingClaim.object, reason: "Resizing", message: text))
+        ], event: PlannedEvent(regarding: expandingClaim.object, reason: "Resizing", message: text))
     }
     switch operation.outcome {
     case .ready: return expandingClaim.map { planExpansionCompletion($0, to: capacity) } ?? .nothing
@@ -110,8 +109,7 @@ struct LocalVolumeSyncPlanner {
         claim.resizeStatusIntent(capacity: capacity, at: now),
       ],
       event: PlannedEvent(
-        regarding: claim.object, reason: "FileSystemResizeSuccessful", message: text)
-    )
+        regarding: claim.object, reason: "FileSystemResizeSuccessful", message: text))
   }
 
   private func planResizePendingCondition(_ claim: VolumeClaim) -> ReconcilePlan {

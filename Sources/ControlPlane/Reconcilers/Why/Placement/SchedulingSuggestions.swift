@@ -123,8 +123,7 @@ struct SchedulingSuggestions {
     for (count, pod) in zip(1..., pods) {
       guard
         var node = changed[pod.indexFields.node]
-          ?? dryRun.snapshot.node(named: pod.indexFields.node),
-        let assigned = node.remove(pod.key)
+          ?? dryRun.snapshot.node(named: pod.indexFields.node), let assigned = node.remove(pod.key)
       else { continue }
       changed[node.name] = node
       filters.topology.adjustCounts(assigned.podClass, on: node, by: -1)

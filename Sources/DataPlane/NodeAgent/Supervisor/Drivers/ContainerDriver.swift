@@ -12,9 +12,8 @@ protocol ContainerDriver: AnyObject {
     throws(HostFailure)
   /// Lets the main process execute, unless an earlier pod supervisor already did. `hasExecuted` is
   /// true if the process has called exec. `onFailure` reports an error that occurs after this call.
-  func unpause(
-    runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
-  ) throws(HostFailure)
+  func unpause(runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void)
+    throws(HostFailure)
   func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs an additional command in the container, in its own session.
   func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)

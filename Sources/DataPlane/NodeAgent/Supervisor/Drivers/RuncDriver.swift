@@ -68,8 +68,7 @@ final class RuncDriver: ContainerDriver {
     try bundle.create(
       spec, in: sandbox, qosClass: pod.desiredState.oomQoSClass,
       mounts: volumes.prepareBindMounts(oci.mounts, container: spec.name, users: sandbox.users)
-        + messageMounts,
-      processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
+        + messageMounts, processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
     let program = try runtimeProgramPath()
     try withHostFailure(to: "run \(program)") { () throws(Errno) in
       let call = try RuncInvocation(program, context, of: directory)

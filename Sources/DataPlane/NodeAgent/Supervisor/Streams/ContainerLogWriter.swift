@@ -45,9 +45,7 @@ final class ContainerLogWriter {
   }
 
   /// Writes the complete lines of a stream. At the end of the stream, also writes a partial line.
-  func write(
-    _ bytes: Bytes, from stream: CRILogEncoder.Stream, isEnd: Bool = false
-  ) throws(Errno) {
+  func write(_ bytes: Bytes, from stream: CRILogEncoder.Stream, isEnd: Bool = false) throws(Errno) {
     let time = Machine.wallTime()
     var lines = ByteBuffer()
     switch stream {

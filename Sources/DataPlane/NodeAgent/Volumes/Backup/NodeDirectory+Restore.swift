@@ -55,8 +55,7 @@ extension NodeDirectory {
         root throws(HostFailure) in
         let run = try SubprocessResult(
           TarProgram.extractArchiveCommand(tar, volume: source ?? name, from: archive, to: root),
-          input: Bytes(),
-          timeout: .seconds(86_400))
+          input: Bytes(), timeout: .seconds(86_400))
         // tar only warns about an extended attribute that it cannot set.
         guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.errorSummary) }
         try withHostFailure(to: "sync \(root)") { () throws(Errno) in
@@ -64,9 +63,7 @@ extension NodeDirectory {
         }
       }
     }
-    do throws(HostFailure) {
-      try createVolume(unlimitedReason: unlimitedReason)
-    } catch {
+    do throws(HostFailure) { try createVolume(unlimitedReason: unlimitedReason) } catch {
       // The files of a full volume may need a few more blocks in a new file system.
       let isFull = ["No space left", "Wrote only"].contains { error.message.contains(bytes: $0) }
       guard unlimitedReason == nil, isFull else { throw error }

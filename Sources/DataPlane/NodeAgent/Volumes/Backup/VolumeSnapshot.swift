@@ -122,8 +122,7 @@ struct VolumeSnapshot: Sendable {
       try Files.makeDirectories(path)
       return try Files.fileSystemSpace(path)
     }
-    let needed =
-      UInt64(DiskUsage(of: volumes.map(\.data)).bytes) + disk.reservedBytes
+    let needed = UInt64(DiskUsage(of: volumes.map(\.data)).bytes) + disk.reservedBytes
     let available = try withHostFailure(to: "free space for \(path)") { () throws(Errno) in
       try DeletedVolumeStore(in: node.volumesPath).freeSpace { $0.availableBytes + $1 >= needed }
       return try Files.fileSystemSpace(path).availableBytes

@@ -116,9 +116,7 @@ public final class ProxyProcess {
   }
 
   private func readHostAddresses() {
-    do {
-      host.enqueue(.hostAddresses(try HostAddressMonitor.readAddresses()))
-    } catch {
+    do { host.enqueue(.hostAddresses(try HostAddressMonitor.readAddresses())) } catch {
       logger.warn(
         "failed to read the host's addresses; node ports keep using the previous addresses",
         ["error": error])

@@ -29,8 +29,7 @@ enum AffinityRules {
       [
         .translateDestination(
           [.originalAddress, .transport, .destinationPort, .destinationAddress], by: endpoints)
-      ],
-      [.restoreDestination, .deleteElement(clients.key, in: clients)],
+      ], [.restoreDestination, .deleteElement(clients.key, in: clients)],
     ])
 
   static func frontendSet(seconds: UInt32) -> NFTSet {

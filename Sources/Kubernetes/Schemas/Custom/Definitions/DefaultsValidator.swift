@@ -45,9 +45,7 @@ struct DefaultsValidator {
     _ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool
   ) {
     var pruning = UnknownFieldPruner()
-    do {
-      _ = try pruning.prune(value, node)
-    } catch {
+    do { _ = try pruning.prune(value, node) } catch {
       return findings.report(.invalid, value: GoStringFormatting.goSyntax(value), error.text)
     }
     if !isInMetadata, !pruning.unknownFields.isEmpty {

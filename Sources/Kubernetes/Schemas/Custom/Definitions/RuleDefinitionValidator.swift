@@ -85,8 +85,7 @@ struct RuleDefinitionValidator {
 
   private mutating func checkCompiledExpression(
     _ field: String, _ compiled: Result<CELExpression, ValidationRule.CompileFailure>,
-    of rule: ValidationRule, _ shape: RuleTypeInfo?,
-    occurrences: Double
+    of rule: ValidationRule, _ shape: RuleTypeInfo?, occurrences: Double
   ) {
     switch compiled {
     case .failure(let failure):
@@ -99,8 +98,7 @@ struct RuleDefinitionValidator {
         guard recordRejection(rule.source.stringMember(field)) else { return }
         findings.report(
           .forbidden, field,
-          Self.overBudgetMessage(of: "estimated \(field) cost", by: cost / Self.ruleCostMax)
-        )
+          Self.overBudgetMessage(of: "estimated \(field) cost", by: cost / Self.ruleCostMax))
       }
       totalCost += cost
       if cost >= Self.schemaCostMax / 100 {

@@ -28,9 +28,7 @@ struct ValidationRule: Sendable {
   private init(_ source: JSONObject, on type: CEL.CELType?, _ schema: JSONObject) {
     func compile(
       _ field: String, to result: CEL.CELType, _ failureMessage: String, _ wrongTypeMessage: String
-    )
-      -> Result<CELExpression, CompileFailure>
-    {
+    ) -> Result<CELExpression, CompileFailure> {
       guard let type else {
         return .failure(
           CompileFailure(text: "\(failureMessage): a schema without a type cannot have rules"))

@@ -59,7 +59,6 @@ extension DemoSession {
     let minReady = states.map(\.count).min() ?? 0
     try checkObservation(
       "observed \(goal); at least \(minReady) pods were ready at all times",
-      expecting: "3 ready pods",
-      minReady >= 3)
+      expecting: "3 ready pods", minReady >= 3)
   }
 }

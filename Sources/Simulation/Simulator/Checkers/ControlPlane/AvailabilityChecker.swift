@@ -101,7 +101,6 @@ struct AvailabilityChecker: HistoryChecker {
       let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
     else { return true }
     let taints = CoreV1.Node(object).spec.taints
-    return namespace.meta.isBeingDeleted
-      || taints.contains { $0.effect == "NoExecute" }
+    return namespace.meta.isBeingDeleted || taints.contains { $0.effect == "NoExecute" }
   }
 }

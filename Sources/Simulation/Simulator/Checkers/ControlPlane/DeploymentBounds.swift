@@ -67,8 +67,7 @@ extension ClusterView {
   func activePods(ofDeployment uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
       $0.meta.controller?.uid == uid && $0.objectKey?.kind == .replicaSet
-    }
-    .flatMap { activePods(ofSet: $0.meta.uid) }
+    }.flatMap { activePods(ofSet: $0.meta.uid) }
   }
 }
 

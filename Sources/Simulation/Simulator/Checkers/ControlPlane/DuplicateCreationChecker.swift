@@ -32,8 +32,7 @@ struct DuplicateCreationChecker: HistoryChecker {
   }
 
   private func violation(with created: StoredObject, _ view: ClusterView) -> String? {
-    if created.objectKey?.kind == .pod, created.isActive,
-      let set = view.replicaSet(ofPod: created),
+    if created.objectKey?.kind == .pod, created.isActive, let set = view.replicaSet(ofPod: created),
       let maxReplicas = desiredReplicas[set.meta.uid]?.values.max()
     {
       let count = view.activePods(ofSet: set.meta.uid).count

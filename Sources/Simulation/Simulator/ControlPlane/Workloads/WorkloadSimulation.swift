@@ -8,19 +8,10 @@ import Reconcilers
 public enum WorkloadSimulation {
   private static var scenarios: [any WorkloadScenario.Type] {
     [
-      AutoscalerScenario.self,
-      ConfigurationScenario.self,
-      ReplicationControllerScenario.self,
-      DaemonSetScenario.self,
-      StatefulSetScenario.self,
-      StorageScenario.self,
-      JobScenario.self,
-      JobExpiryScenario.self,
-      CronJobScenario.self,
-      CertificateScenario.self,
-      DisruptionScenario.self,
-      PreemptionScenario.self,
-      CanaryScenario.self,
+      AutoscalerScenario.self, ConfigurationScenario.self, ReplicationControllerScenario.self,
+      DaemonSetScenario.self, StatefulSetScenario.self, StorageScenario.self, JobScenario.self,
+      JobExpiryScenario.self, CronJobScenario.self, CertificateScenario.self,
+      DisruptionScenario.self, PreemptionScenario.self, CanaryScenario.self,
     ]
   }
 

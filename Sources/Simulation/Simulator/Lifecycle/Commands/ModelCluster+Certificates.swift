@@ -86,8 +86,7 @@ extension ModelCluster {
       throw UnavailableError(operation: "read the CAs")
     }
     return ModelHost.Credentials(
-      caBundle: caBundle,
-      servers: store.map { stores[$0].records.list.servers } ?? files.servers,
+      caBundle: caBundle, servers: store.map { stores[$0].records.list.servers } ?? files.servers,
       certificate: issueCertificate(for: record, by: caBundle.signer, on: server))
   }
 
@@ -164,8 +163,7 @@ extension ModelCluster {
     hasPassedRotationDeadline = false
     return Self.applyCABundleEffects(next, on: host) + [
       .leafEffect("restart the agent") { $0.restartAgent(on: host) }
-    ]
-      + others.map { [next] other in .leafEffect("copy the CAs") { $0.hosts[other].save(next) } }
+    ] + others.map { [next] other in .leafEffect("copy the CAs") { $0.hosts[other].save(next) } }
   }
 
   private static func applyCABundleEffects(_ caBundle: ModelCABundle, on host: Int) -> [ModelEffect]

@@ -64,8 +64,7 @@ extension ModelCluster {
         .leafEffect("save the time") { cluster in
           let now = cluster.time(on: host)
           cluster.hosts[host].files.conflict.restored = now
-        },
-        .leafEffect("save the history") { $0.hosts[host].files.history = restored.history },
+        }, .leafEffect("save the history") { $0.hosts[host].files.history = restored.history },
         .leafEffect("clear the servers") { $0.hosts[host].files.servers = HostList() },
         .leafEffect("save the plan") { $0.hosts[host].files.plan = restored.localHost },
       ]

@@ -38,8 +38,7 @@ extension ModelCluster {
     case .checkRegistration: return try checkRegistration(of: own, on: host)
     case .addMember:
       return stores[try storeIndex(for: host, includesOwn: false)].memberPlan(for: own)
-        .additionSteps
-        .mapToEffects { try $0.perform($1, on: host) }
+        .additionSteps.mapToEffects { try $0.perform($1, on: host) }
     case .startSupervisor: startProcesses(on: host)
     case .awaitProcesses:
       startMember(on: host)

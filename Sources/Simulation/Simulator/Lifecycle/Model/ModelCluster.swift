@@ -97,8 +97,7 @@ struct ModelCluster {
   func bootstrapServers(of client: Int, at addresses: [IPv4Address]? = nil) -> [Int] {
     (addresses ?? hosts[client].otherHosts(with: .controlPlane).map(\.address)).compactMap(
       host(at:)
-    )
-    .filter {
+    ).filter {
       hosts[$0].runsAgent && hosts[$0].roles.contains(.controlPlane) && canReach(client, $0)
         && acceptsCertificate(client, $0) && acceptsCertificate($0, client, checksDates: false)
     }

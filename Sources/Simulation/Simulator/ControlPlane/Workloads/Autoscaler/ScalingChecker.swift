@@ -28,8 +28,7 @@ struct ScalingChecker: HistoryChecker {
 
   mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.key == .object(target) }),
-      let old = change.old?.specReplicas,
-      let new = change.new?.specReplicas, old != new
+      let old = change.old?.specReplicas, let new = change.new?.specReplicas, old != new
     else { return nil }
     let summary = "\(target.name) went from \(old) to \(new) replicas"
     let status = moment.changes.first { $0.kind == .horizontalPodAutoscaler }?.new.map {

@@ -11,8 +11,7 @@ extension SimulatedControlPlane {
     }
     let usages = nodes.compactMap { $0.usage(in: self) }
     return .measured(
-      view.objects(.pod, in: request.namespace)
-        .filter { request.selector.matches($0.meta.labels) }
+      view.objects(.pod, in: request.namespace).filter { request.selector.matches($0.meta.labels) }
         .flatMap { pod in usages.compactMap { $0.pods[pod.meta.uid] } })
   }
 }

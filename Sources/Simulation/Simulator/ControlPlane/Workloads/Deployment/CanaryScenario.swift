@@ -44,11 +44,9 @@ struct CanaryScenario: WorkloadScenario {
       .create(ObjectKey(.customResourceDefinition, name: "rollouts.keelson.dev"), Self.definition),
       .wait(until: "Rollouts are served") {
         $0.types.storedKind(apiVersion: "keelson.dev/v1", name: "Rollout") != nil
-      },
-      .create(Self.service, ["spec": ["clusterIP": "None", "selector": ["app": "web"]]]),
-      .create(Self.web, Self.deployment), awaitStable("app:v1"),
-      setImage("app:v2"), .sleep(for: .seconds(random.randomBelow(3))), .deleteAnyPod(),
-      awaitStable("app:v2"),
+      }, .create(Self.service, ["spec": ["clusterIP": "None", "selector": ["app": "web"]]]),
+      .create(Self.web, Self.deployment), awaitStable("app:v1"), setImage("app:v2"),
+      .sleep(for: .seconds(random.randomBelow(3))), .deleteAnyPod(), awaitStable("app:v2"),
       setImage("app:v3"), .sleep(for: .seconds(random.randomBelow(4))), setImage("app:v4"),
     ]
   }

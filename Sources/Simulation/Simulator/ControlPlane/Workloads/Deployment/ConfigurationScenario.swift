@@ -43,8 +43,7 @@ struct ConfigurationScenario: WorkloadScenario {
       .edit(Self.web, as: AppsV1.Deployment.self) {
         $0.spec.paused = true
         $0.spec.template.spec.nodeSelector = StringMap(["no": "node"])
-      },
-      setColor("black"), .edit(Self.web, as: AppsV1.Deployment.self) { $0.spec.paused = false },
+      }, setColor("black"), .edit(Self.web, as: AppsV1.Deployment.self) { $0.spec.paused = false },
     ]
   }
 
@@ -75,8 +74,7 @@ struct ConfigurationScenario: WorkloadScenario {
       status.observedGeneration == deployment.meta.generation
       && [status.replicas, status.updatedReplicas, status.availableReplicas] == [3, 3, 3]
     let colours = view.objects(.pod).map { pod in
-      pod.isAvailable
-        ? view.configMap(of: pod)?.data["colour"] ?? "?" : "not ready"
+      pod.isAvailable ? view.configMap(of: pod)?.data["colour"] ?? "?" : "not ready"
     }
     return EndStateDescription.differences(expected: ["blue", "blue", "blue"], found: colours)
       + (isComplete ? [] : ["the rollout is not complete"])

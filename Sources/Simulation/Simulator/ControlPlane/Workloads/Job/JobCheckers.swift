@@ -10,8 +10,7 @@ struct JobParallelismChecker: HistoryChecker {
   func check(_ moment: ObservedRevision) -> String? {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
     guard let job = moment.view.job(of: pod), case let spec = BatchV1.Job(job).spec,
-      spec.suspend != true,
-      job.trueJobCondition("FailureTarget") == nil,
+      spec.suspend != true, job.trueJobCondition("FailureTarget") == nil,
       job.trueJobCondition("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
     let awaitsTermination = spec.podReplacementPolicy == "Failed"

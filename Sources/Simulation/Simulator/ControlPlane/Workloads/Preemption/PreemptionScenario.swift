@@ -53,8 +53,7 @@ struct PreemptionScenario: WorkloadScenario {
       Self.createWorkload(.kept, replicas: 2), Self.createWorkload(.batch, replicas: capacity - 2),
       .wait(until: "the cluster is full") {
         $0.objects(.pod).count(where: \.isAvailable) == capacity
-      },
-      Self.createWorkload([.fan, .loner, .polite][random.randomBelow(3)], replicas: 1),
+      }, Self.createWorkload([.fan, .loner, .polite][random.randomBelow(3)], replicas: 1),
       .sleep(for: .seconds(random.randomBelow(4))),
       Self.createWorkload(.urgent, replicas: capacity),
     ]

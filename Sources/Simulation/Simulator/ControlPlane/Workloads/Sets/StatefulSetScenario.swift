@@ -54,10 +54,8 @@ struct StatefulSetScenario: RollingUpdateScenario {
         "persistentVolumeClaimRetentionPolicy": ["whenScaled": retains ? "Retain" : "Delete"],
         "podManagementPolicy": isOrdered ? "OrderedReady" : "Parallel",
         "updateStrategy": strategy(partition: 1),
-      ]),
-      .edit(Self.key, as: AppsV1.StatefulSet.self) { $0.spec.replicas = 3 },
-      Self.waitForReadyPods(3), Self.rollOut(to: "app:v2"),
-      .deleteAnyPod(),
+      ]), .edit(Self.key, as: AppsV1.StatefulSet.self) { $0.spec.replicas = 3 },
+      Self.waitForReadyPods(3), Self.rollOut(to: "app:v2"), .deleteAnyPod(),
       .edit(Self.key, as: AppsV1.StatefulSet.self) {
         $0.spec.updateStrategy = .init(value: strategy(partition: 0))
       },
@@ -80,8 +78,7 @@ struct StatefulSetScenario: RollingUpdateScenario {
       expected: lastOrdinals.map { "db-\($0) \(lastImage) ready=true" },
       found: cluster.view.objects(.pod).map {
         "\($0.meta.name) \($0.firstImage) ready=\($0.isServing)"
-      })
-      + EndStateDescription.differences(expected: expectedClaims, found: claims)
+      }) + EndStateDescription.differences(expected: expectedClaims, found: claims)
       + differences(of: counters, from: lastOrdinals.count, in: cluster.view)
   }
 }

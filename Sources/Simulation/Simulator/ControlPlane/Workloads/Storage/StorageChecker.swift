@@ -50,7 +50,6 @@ struct StorageChecker: HistoryChecker {
     let volume = view[ObjectKey(.persistentVolume, name: name)].map(CoreV1.PersistentVolume.init)
     let holder = volume?.spec.claimRef
     guard holder?.uid != claim.meta.uid else { return nil }
-    return "\(claim.meta.name) is bound to \(name), which belongs to "
-      + (holder?.name ?? "nobody")
+    return "\(claim.meta.name) is bound to \(name), which belongs to " + (holder?.name ?? "nobody")
   }
 }

@@ -48,8 +48,7 @@ struct StorageScenario: WorkloadScenario {
     var changes: [UserAction] = [
       .edit(kept, as: CoreV1.PersistentVolumeClaim.self) {
         $0.spec.resources.requests["storage"] = Quantity("2Gi")
-      },
-      .delete(brief), .delete(Self.replicaSetKey("brief")), .deleteAnyPod(), .deleteAnyPod(),
+      }, .delete(brief), .delete(Self.replicaSetKey("brief")), .deleteAnyPod(), .deleteAnyPod(),
     ]
     changes.shuffle(using: &random)
     let binding = UserAction.wait(until: "the claims are bound") { view in
