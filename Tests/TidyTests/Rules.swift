@@ -281,6 +281,35 @@ enum Rules {
     }
   }
 
+  /// Words that identifiers and comments must not use either.
+  static let retiredNames = retiredWords.merging([
+    "affiliation": "cluster identity", "complain": "report", "desk": "handler",
+    "inquiry": "query", "objection": "error", "obstacle": "reason", "patience": "timeout",
+    "remedy": "fix", "rival": "conflict", "seniority": "age", "upkeep": "renewal",
+    "wish": "request",
+  ]) { $1 }
+
+  /// Retired words in the identifiers and comments of a Swift file. Quoted text may be released.
+  static func retiredIdentifiers(_ file: SourceFile) -> [Violation] {
+    guard !file.isGenerated else { return [] }
+    return file.lines.enumerated().flatMap { number, line -> [Violation] in
+      var (words, word, isQuoted) = ([String](), [UInt8](), false)
+      for byte in Array(line.utf8) + [0x20] {
+        if byte == 0x22 || byte == 0x60 { isQuoted.toggle() }
+        if !(0x61...0x7A).contains(byte), !word.isEmpty {
+          words.append(String(decoding: word.dropLast(word.last == 0x73 ? 1 : 0), as: UTF8.self))
+          word = []
+        }
+        if !isQuoted, (0x61...0x7A).contains(byte | 0x20) { word.append(byte | 0x20) }
+      }
+      return words.compactMap { word in
+        retiredNames[word].map {
+          Violation(path: file.path, line: number + 1, rule: "\(word): write \($0)")
+        }
+      }
+    }
+  }
+
   /// Path prefixes of the fixtures whose readers list a directory or compute the file names.
   static let enumeratedFixtures = [
     "Fixtures/kubectl/", "Fixtures/kvstore/etcd-3.4.23-", "Fixtures/member/frame-1-",

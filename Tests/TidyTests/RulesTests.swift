@@ -12,6 +12,8 @@ import Testing
   }
 
   @Test func `messages and pages use standard terms`() {
+    #expect(Rules.retiredIdentifiers(file("let podFolders = 1  // a remedy")).count == 2)
+    #expect(Rules.retiredIdentifiers(file(#"json["folder"] = indoors  // `--folder`"#)).isEmpty)
     #expect(Rules.wording(file(#"fail("cannot read the folder")"#)).count == 1)
     #expect(Rules.wording(file(#"fail("cannot read the \(a ? b : folder)", folder)"#)).isEmpty)
     #expect(Rules.wording(file("Two folders.\nThe `old folder` flag.", at: "a.md")).count == 1)

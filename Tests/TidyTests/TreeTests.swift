@@ -83,6 +83,7 @@ import Testing
     #expect(pages.count > 50)
     let product = sources.filter { $0.path.hasPrefix("Sources/") && $0.target != "Simulator" }
     #expect((pages + product).flatMap(Rules.wording) == [])
+    #expect(product.flatMap(Rules.retiredIdentifiers) == [])
   }
 
   @Test func `every fixture is used`() throws {

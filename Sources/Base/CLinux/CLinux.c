@@ -368,7 +368,7 @@ const char *clinux_resolve_message(int code) { return gai_strerror(-code); }
 
 const int clinux_at_cwd = AT_FDCWD;
 
-int clinux_open(int folder, const char *path, int flags, uint32_t mode) {
+int clinux_open(int directory, const char *path, int flags, uint32_t mode) {
   int system = O_CLOEXEC;
   if ((flags & CLINUX_READ) && (flags & CLINUX_WRITE)) {
     system |= O_RDWR;
@@ -379,11 +379,11 @@ int clinux_open(int folder, const char *path, int flags, uint32_t mode) {
   if (flags & CLINUX_TRUNCATE) system |= O_TRUNC;
   if (flags & CLINUX_APPEND) system |= O_APPEND;
   if (flags & CLINUX_EXCLUSIVE) system |= O_EXCL;
-  if (flags & CLINUX_FOLDER) system |= O_DIRECTORY;
+  if (flags & CLINUX_DIRECTORY) system |= O_DIRECTORY;
   if (flags & CLINUX_NONBLOCKING) system |= O_NONBLOCK;
   if (flags & CLINUX_NO_FOLLOW) system |= O_NOFOLLOW;
   for (;;) {
-    int fd = openat(folder, path, system, mode);
+    int fd = openat(directory, path, system, mode);
     if (fd >= 0) return fd;
     if (errno != EINTR) return -errno;
   }
@@ -420,28 +420,28 @@ int clinux_allocate(int fd, int64_t offset, int64_t length) {
 
 int clinux_truncate(int fd, int64_t length) { RETRY(ftruncate(fd, length)) }
 
-int clinux_rename(int folder, const char *from, const char *to) {
-  return result(renameat(folder, from, folder, to));
+int clinux_rename(int directory, const char *from, const char *to) {
+  return result(renameat(directory, from, directory, to));
 }
 
-int clinux_unlink(int folder, const char *path, int is_folder) {
-  return result(unlinkat(folder, path, is_folder ? AT_REMOVEDIR : 0));
+int clinux_unlink(int directory, const char *path, int is_directory) {
+  return result(unlinkat(directory, path, is_directory ? AT_REMOVEDIR : 0));
 }
 
-int clinux_mkdir(int folder, const char *path, uint32_t mode) {
-  return result(mkdirat(folder, path, mode));
+int clinux_mkdir(int directory, const char *path, uint32_t mode) {
+  return result(mkdirat(directory, path, mode));
 }
 
-int clinux_symlink(const char *target, int folder, const char *path) {
-  return result(symlinkat(target, folder, path));
+int clinux_symlink(const char *target, int directory, const char *path) {
+  return result(symlinkat(target, directory, path));
 }
 
-int64_t clinux_readlink(int folder, const char *path, char *buffer, size_t count) {
-  return result(readlinkat(folder, path, buffer, count));
+int64_t clinux_readlink(int directory, const char *path, char *buffer, size_t count) {
+  return result(readlinkat(directory, path, buffer, count));
 }
 
-int clinux_chmod(int folder, const char *path, uint32_t mode) {
-  return result(fchmodat(folder, path, mode, 0));
+int clinux_chmod(int directory, const char *path, uint32_t mode) {
+  return result(fchmodat(directory, path, mode, 0));
 }
 
 int clinux_pipe(int fds[2]) { return result(pipe2(fds, O_CLOEXEC)); }
@@ -477,9 +477,9 @@ static void to_status(const struct stat *from, struct clinux_status *to) {
   to->modified_nanoseconds = from->st_mtim.tv_sec * 1000000000ll + from->st_mtim.tv_nsec;
 }
 
-int clinux_status(int folder, const char *path, int follow, struct clinux_status *status) {
+int clinux_status(int directory, const char *path, int follow, struct clinux_status *status) {
   struct stat system;
-  if (fstatat(folder, path, &system, follow ? 0 : AT_SYMLINK_NOFOLLOW) < 0) return -errno;
+  if (fstatat(directory, path, &system, follow ? 0 : AT_SYMLINK_NOFOLLOW) < 0) return -errno;
   to_status(&system, status);
   return 0;
 }
@@ -529,9 +529,9 @@ int clinux_release_pages(const void *start, size_t count) {
   return (int)result(madvise((void *)start, count, MADV_DONTNEED));
 }
 
-int clinux_list(int folder, const char *path, void *context,
+int clinux_list(int directory, const char *path, void *context,
                 void (*visit)(void *context, const char *name)) {
-  int fd = clinux_open(folder, path, CLINUX_READ | CLINUX_FOLDER, 0);
+  int fd = clinux_open(directory, path, CLINUX_READ | CLINUX_DIRECTORY, 0);
   if (fd < 0) return fd;
   DIR *stream = fdopendir(fd);
   if (stream == NULL) {

@@ -51,7 +51,7 @@ static void hold_capabilities(uint64_t set) {
   must(syscall(SYS_capset, &header, halves), "set capabilities");
 }
 
-// Afterwards no descriptor, folder or key of the host is left to the process.
+// Afterwards no descriptor, directory or key of the host is left to the process.
 static void leave_host(const struct clinux_entry *entry) {
   if (syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL) < 0 && errno != ENOSYS) {
     give_up("leave the host's keyring", "");
@@ -107,7 +107,7 @@ static _Noreturn void run_command(const struct clinux_entry *entry, const uint8_
 }
 
 int clinux_enter(struct clinux_entry entry, const uint32_t *groups, const uint8_t *filter,
-                 const char *oom_score, const char *folder, char *const *cgroup_files,
+                 const char *oom_score, const char *directory, char *const *cgroup_files,
                  char *const *programs, char *const *arguments, char *const *environment) {
   // No handler of the parent's may run in the child.
   sigset_t all, before;
@@ -135,8 +135,8 @@ int clinux_enter(struct clinux_entry entry, const uint32_t *groups, const uint8_
   for (; *cgroup_files != NULL; cgroup_files++) write_file(*cgroup_files, "0");
   leave_host(&entry);
   // A link through /proc/PID/root would lead this privileged process back to the host.
-  int place = clinux_open_path(AT_FDCWD, folder, RESOLVE_NO_MAGICLINKS);
-  if (place < 0 || fchdir(place) < 0) give_up("enter ", folder);
+  int place = clinux_open_path(AT_FDCWD, directory, RESOLVE_NO_MAGICLINKS);
+  if (place < 0 || fchdir(place) < 0) give_up("enter ", directory);
   become_user(&entry, groups);
   hold_capabilities(entry.capabilities | borrowed_capabilities(&entry));
   // Nobody else would end a command that hangs. A change of user resets this too.

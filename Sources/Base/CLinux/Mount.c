@@ -41,26 +41,26 @@ int clinux_make_node(const char *path, uint32_t mode, uint32_t major, uint32_t m
   return mknod(path, mode, makedev(major, minor)) < 0 ? -errno : 0;
 }
 
-int clinux_open_path(int folder, const char *path, uint64_t resolve) {
+int clinux_open_path(int directory, const char *path, uint64_t resolve) {
   struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = resolve};
   // A rename or a mount anywhere on the host makes the kernel give up on a "..".
   for (int tries = 0; tries < 128; tries++) {
-    int opened = syscall(SYS_openat2, folder, path, &how, sizeof how);
+    int opened = syscall(SYS_openat2, directory, path, &how, sizeof how);
     if (opened >= 0) return opened;
     if (errno != EAGAIN) break;
   }
   return -errno;
 }
 
-void clinux_spread_folders(const char *path) {
-  int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) return;
+void clinux_spread_directories(const char *path) {
+  int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return;
   int flags;
-  if (ioctl(folder, FS_IOC_GETFLAGS, &flags) == 0) {
+  if (ioctl(directory, FS_IOC_GETFLAGS, &flags) == 0) {
     flags |= FS_TOPDIR_FL;
-    ioctl(folder, FS_IOC_SETFLAGS, &flags);
+    ioctl(directory, FS_IOC_SETFLAGS, &flags);
   }
-  close(folder);
+  close(directory);
 }
 
 int clinux_memory_file(const char *name, int is_executable) {

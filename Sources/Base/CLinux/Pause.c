@@ -65,7 +65,7 @@ static int write_program(const char *path) {
          write(fd, clinux_pause_code, code_size) == code_size && close(fd) == 0;
 }
 
-// Any folder would do as the place of the new root; every host has /proc.
+// Any directory would do as the place of the new root; every host has /proc.
 static int leave_host_files(void) {
   return unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
          mount("pause", "/proc", "tmpfs", 0, "mode=755,size=64k") == 0 && chdir("/proc") == 0 &&

@@ -78,7 +78,7 @@ static void run_child(const struct clinux_spawn *spawn, int report, pid_t parent
   join_cgroups(spawn, report);
   report = place_descriptors(spawn, report);
   if (spawn->takes_terminal && ioctl(0, TIOCSCTTY, 0) < 0) fail(report);
-  if (spawn->folder != NULL && chdir(spawn->folder) < 0) fail(report);
+  if (spawn->directory != NULL && chdir(spawn->directory) < 0) fail(report);
   if (spawn->gid >= 0 && (setgroups(0, NULL) < 0 || setgid(spawn->gid) < 0)) fail(report);
   if (spawn->uid >= 0 && setuid(spawn->uid) < 0) fail(report);
   execve(spawn->path, spawn->arguments, spawn->environment);

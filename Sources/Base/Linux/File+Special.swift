@@ -27,7 +27,7 @@ extension Files {
   /// Tells the file system that future subdirectories of this directory are unrelated, so that it
   /// allocates them apart (the attribute `T` of chattr(1)). It is a hint that only ext4 uses.
   public static func markAsTopDirectory(in path: String) {
-    unsafe clinux_spread_folders(path)
+    unsafe clinux_spread_directories(path)
   }
 
   /// Creates a sealed, immutable executable file in memory, memfd_create(2).

@@ -79,7 +79,7 @@ extension ProcessSpecification {
           unsafe argumentTexts.withPointers { argumentPointers in
             unsafe cgroupTexts.withPointers { cgroupPointers in
               unsafe spawn.path = path
-              unsafe spawn.folder = directory
+              unsafe spawn.directory = directory
               unsafe spawn.descriptors = numbers.baseAddress
               unsafe spawn.descriptor_count = Int32(numbers.count)
               unsafe spawn.arguments = UnsafePointer(argumentPointers)

@@ -129,8 +129,8 @@ extension SimulationWorld {
     case .crash: crashMember(number)
     case .crashAtEffect: host.effectsBeforeCrash = random.randomBelow(30)
     case .crashOfAll: for other in hosts.indices { crashMember(other) }
-    case .partition: partitionHost(number, isOneWay: false)
-    case .oneWay: partitionHost(number, isOneWay: true)
+    case .partition: partitionOrHealHost(number, isOneWay: false)
+    case .oneWay: partitionOrHealHost(number, isOneWay: true)
     case .clog: toggleOutgoingBlock(number)
     case .pause: pause(host)
     case .breakLink: for peer in hosts.indices where peer != number { breakLink(number, peer) }
@@ -157,7 +157,7 @@ extension SimulationWorld {
   }
 
   /// The host's connections may also break.
-  private func partitionHost(_ number: Int, isOneWay: Bool) {
+  private func partitionOrHealHost(_ number: Int, isOneWay: Bool) {
     let isBlocked = random.randomBool(Probability(2, in: 3))
     for peer in hosts.indices where peer != number {
       setBlocked(isBlocked, from: number, to: peer)

@@ -73,11 +73,7 @@ extension StoreMember {
     _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     switch method {
-    case .range, .rangeStream:
-      let request = try RequestValidator.decodeValidRange(body)
-      counters.ranges += 1
-      let query = method == .range ? WaitingRead.Query(request) : .rangeStream(request)
-      enqueueRead(query, origin, identity, isSerializable: request.serializable)
+    case .range, .rangeStream: try handleRange(origin, method, identity, body)
     case .put:
       _ = try RequestValidator.decodeValidPut(body)
       try proposePut(.put, body, identity, for: .unary(origin))
@@ -118,8 +114,8 @@ extension StoreMember {
     case .status: enqueueRead(.status, origin, identity, isSerializable: true)
     case .hash: enqueueRead(.hash, origin, identity, isSerializable: true)
     case .hashKV:
-      enqueueRead(
-        .hashKV(try RequestValidator.decode(body)), origin, identity, isSerializable: true)
+      let query = WaitingRead.Query.hashKV(try RequestValidator.decode(body))
+      enqueueRead(query, origin, identity, isSerializable: true)
     case .snapshot: enqueueRead(.backup, origin, identity, isSerializable: true)
     case .defragment: enqueueRead(.defragment, origin, identity, isSerializable: true)
     case .downgrade: enqueueRead(.downgrade(try RequestValidator.decode(body)), origin, identity)
@@ -139,6 +135,15 @@ extension StoreMember {
     case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
       try handleLockCall(origin, method, identity, body)
     }
+  }
+
+  private mutating func handleRange(
+    _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
+  ) throws(KVError) {
+    let request = try RequestValidator.decodeValidRange(body)
+    counters.ranges += 1
+    let query = method == .range ? WaitingRead.Query(request) : .rangeStream(request)
+    enqueueRead(query, origin, identity, isSerializable: request.serializable)
   }
 
   private mutating func handleTransaction(

@@ -100,7 +100,7 @@ int64_t clinux_receive(int fd, void *bytes, size_t count);
 int clinux_resolve(const char *host, struct clinux_address *addresses, int count);
 const char *clinux_resolve_message(int code);
 
-// Files; every descriptor is close-on-exec, every path is relative to `folder` (or to the working
+// Files; every descriptor is close-on-exec, every path is relative to `directory` (or to the working
 // directory where it is clinux_at_cwd).
 
 extern const int clinux_at_cwd;
@@ -112,12 +112,12 @@ enum {
   CLINUX_TRUNCATE = 8,
   CLINUX_APPEND = 16,
   CLINUX_EXCLUSIVE = 32,
-  CLINUX_FOLDER = 64,
+  CLINUX_DIRECTORY = 64,
   CLINUX_NONBLOCKING = 128,
   CLINUX_NO_FOLLOW = 256,
 };
 
-int clinux_open(int folder, const char *path, int flags, uint32_t mode);
+int clinux_open(int directory, const char *path, int flags, uint32_t mode);
 int clinux_close(int fd);
 int64_t clinux_read(int fd, void *bytes, size_t count);
 int64_t clinux_write(int fd, const void *bytes, size_t count);
@@ -127,12 +127,12 @@ int clinux_fsync(int fd);
 int clinux_fdatasync(int fd);
 int clinux_allocate(int fd, int64_t offset, int64_t length);
 int clinux_truncate(int fd, int64_t length);
-int clinux_rename(int folder, const char *from, const char *to);
-int clinux_unlink(int folder, const char *path, int is_folder);
-int clinux_mkdir(int folder, const char *path, uint32_t mode);
-int clinux_symlink(const char *target, int folder, const char *path);
-int64_t clinux_readlink(int folder, const char *path, char *buffer, size_t count);
-int clinux_chmod(int folder, const char *path, uint32_t mode);
+int clinux_rename(int directory, const char *from, const char *to);
+int clinux_unlink(int directory, const char *path, int is_directory);
+int clinux_mkdir(int directory, const char *path, uint32_t mode);
+int clinux_symlink(const char *target, int directory, const char *path);
+int64_t clinux_readlink(int directory, const char *path, char *buffer, size_t count);
+int clinux_chmod(int directory, const char *path, uint32_t mode);
 int clinux_pipe(int fds[2]);
 int clinux_nonblocking(int fd);
 int clinux_duplicate(int fd);
@@ -154,7 +154,7 @@ struct clinux_status {
   int64_t modified_nanoseconds;
 };
 
-int clinux_status(int folder, const char *path, int follow, struct clinux_status *status);
+int clinux_status(int directory, const char *path, int follow, struct clinux_status *status);
 int clinux_fstatus(int fd, struct clinux_status *status);
 
 struct clinux_space {
@@ -168,12 +168,12 @@ struct clinux_space {
 
 int clinux_space(const char *path, struct clinux_space *space);
 
-// Calls `visit` with each name but "." and "..", in the folder's own order.
+// Calls `visit` with each name but "." and "..", in the directory's own order.
 int clinux_map(int fd, size_t count, void **start);
 int clinux_map_shared(int fd, size_t count, void **start);
 int clinux_unmap(const void *start, size_t count);
 int clinux_release_pages(const void *start, size_t count);
-int clinux_list(int folder, const char *path, void *context,
+int clinux_list(int directory, const char *path, void *context,
                 void (*visit)(void *context, const char *name));
 
 // Processes
@@ -183,7 +183,7 @@ struct clinux_spawn {
   char *const *arguments;
   char *const *environment;
   // NULL: the parent's.
-  const char *folder;
+  const char *directory;
   // The child's descriptors 0..<count; -1 is /dev/null. All others are closed.
   const int *descriptors;
   int descriptor_count;
@@ -225,10 +225,10 @@ int clinux_set_child_subreaper(void);
 int clinux_limit_open_files(uint64_t *soft, uint64_t *hard);
 int clinux_set_limit_open_files(uint64_t soft, uint64_t hard);
 
-// Changes in folders, inotify(7)
+// Changes in directories, inotify(7)
 
 int clinux_inotify(void);
-// Names that were written and closed, moved into or removed from the folder. Answers the watch.
+// Names that were written and closed, moved into or removed from the directory. Answers the watch.
 int clinux_inotify_watch(int fd, const char *path);
 // Also names that are made, and every write to them.
 int clinux_inotify_watch_writes(int fd, const char *path);

@@ -25,7 +25,7 @@ struct clinux_entry {
 // does not wait for the command's start: a step that fails writes why to `output` and ends with 126.
 // The first of `programs` that can be executed is. The lists of texts end with NULL.
 int clinux_enter(struct clinux_entry entry, const uint32_t *groups, const uint8_t *filter,
-                 const char *oom_score, const char *folder, char *const *cgroup_files,
+                 const char *oom_score, const char *directory, char *const *cgroup_files,
                  char *const *programs, char *const *arguments, char *const *environment);
 
 // The kernel's BPF_MAXINSNS instructions of 8 bytes.

@@ -20,9 +20,9 @@ int clinux_set_owner(const char *path, int64_t user, int64_t group);
 int clinux_set_group(int fd, uint32_t group);
 int clinux_make_node(const char *path, uint32_t mode, uint32_t major, uint32_t minor);
 // Opens as O_PATH by openat2(2), with its RESOLVE_ flags.
-int clinux_open_path(int folder, const char *path, uint64_t resolve);
-// Sets FS_TOPDIR_FL on a folder, if its file system knows that flag.
-void clinux_spread_folders(const char *path);
+int clinux_open_path(int directory, const char *path, uint64_t resolve);
+// Sets FS_TOPDIR_FL on a directory, if its file system knows that flag.
+void clinux_spread_directories(const char *path);
 // Creates an empty file in memory that may be sealed.
 int clinux_memory_file(const char *name, int is_executable);
 // Forbids every further change to such a file.

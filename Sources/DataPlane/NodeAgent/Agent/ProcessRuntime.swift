@@ -19,7 +19,7 @@ final class ProcessRuntime {
   private let supervisors: SupervisorProcesses
   private let reserve: DiskSpaceReserve
   private let archive: DeletedPodArchive
-  private let logs: PodLogDirectoryManager
+  private let logs: PodLogDirectories
   private var watch: DirectoryWatchSource?
   private var pods: [String: TrackedPod] = [:]
   private var podsByToken: [DirectoryWatchSource.WatchToken: String] = [:]
@@ -46,7 +46,7 @@ final class ProcessRuntime {
     self.deliver = deliver
     reserve = DiskSpaceReserve(path: configuration.directory + "/reserve", logger: logger)
     if configuration.runtime == .containers { reserve.allocate() }
-    logs = PodLogDirectoryManager(configuration, logger: logger)
+    logs = PodLogDirectories(configuration, logger: logger)
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)
     watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in

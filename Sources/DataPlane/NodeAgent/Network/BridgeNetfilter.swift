@@ -20,10 +20,10 @@ final class BridgeNetfilter: Sendable {
   func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
     isNeeded.withLock { $0 = true }
-    try restoreSysctls()
+    try enableSysctls()
   }
 
-  func restoreSysctls() throws(HostFailure) {
+  func enableSysctls() throws(HostFailure) {
     guard isNeeded.withLock({ $0 }) else { return }
     for path in Self.sysctlPaths where Files.exists(path) {
       try withHostFailure(to: "write \(path)") { () throws(Errno) in try Files.enableSysctl(path) }

@@ -113,7 +113,7 @@ public final class PodNetwork: Sendable {
   /// Restores tables and routes that other software has removed. It may run concurrently with any
   /// other call.
   func repairTablesAndRoutes() throws(HostFailure) {
-    try bridgeFilter.restoreSysctls()
+    try bridgeFilter.enableSysctls()
     try router.repairTablesAndRoutes()
   }
 

@@ -234,7 +234,7 @@ final class PluginRegistry {
             capabilities: client.send(CSIDriver.capabilitiesCall, to: endpoint)))
       }
     } catch {
-      // A registrar exits when it is notified of a failure, so its response is not needed.
+      // `node-driver-registrar` exits when it learns of a failure, so its response is not needed.
       _ = try? client.send(PluginInfo.registrationStatusCall(of: error), to: socket)
       throw error
     }

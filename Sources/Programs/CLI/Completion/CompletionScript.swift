@@ -38,7 +38,7 @@ enum CompletionScript: String, CaseIterable {
     #compdef keelson
     _keelson() {
       local answer line entry
-      local -a whole folders
+      local -a whole directories
       answer=$(${~words[1]} __complete "${(@Q)words[2,CURRENT]}" 2>/dev/null)
       if (( $? == 3 )); then
         compset -P '-*='
@@ -48,9 +48,9 @@ enum CompletionScript: String, CaseIterable {
       for line in ${(f)answer}; do
         entry=${${line%%$'\t'*}//:/\\:}
         [[ $line == *$'\t'* ]] && entry+=":${line#*$'\t'}"
-        if [[ $line != *$'\t'* && $line == */ ]]; then folders+=($entry); else whole+=($entry); fi
+        if [[ $line != *$'\t'* && $line == */ ]]; then directories+=($entry); else whole+=($entry); fi
       done
-      _describe keelson whole -- folders -S ''
+      _describe keelson whole -- directories -S ''
     }
     if [[ $funcstack[1] == _keelson ]]; then _keelson "$@"; else compdef _keelson keelson; fi
     """#

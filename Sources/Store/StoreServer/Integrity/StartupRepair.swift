@@ -121,7 +121,7 @@ final class StartupRepair {
     do throws(MemberError) {
       let retained = try StoreMember.discardDamagedLog(
         memberConfiguration, movingTo: archive, disk: disk, salt: Machine.randomUInt64())
-      clusterIdentity.memberList = retained.roster
+      clusterIdentity.memberList = retained.memberList
       logger.warn(
         "discarded the write-ahead log from the damaged record onward; all later writes are lost",
         ["last-revision-kept": retained.revision, "moved-to": "\(directory)/\(archive.text)"])

@@ -79,8 +79,7 @@ public enum StoreProcess {
     raiseOpenFilesLimit(logger)
     logWarnings(of: configuration, logger)
     let workers = try makeWorkerPool()
-    // Query the peers before opening the peer port, so that members that start together do not wait
-    // for each other.
+    // Query the peers before opening the peer port, or new members would wait for each other.
     let newIdentity = try bootstrapIdentity(configuration, workers, logger, on: auxiliaryLoop)
 
     // Open the ports before the data directory, because a process that is using the ports may also

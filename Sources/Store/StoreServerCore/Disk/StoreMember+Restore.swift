@@ -62,7 +62,7 @@ extension StoreMember {
   /// The damaged log is moved to `archive`. Returns the new member list and the last revision kept.
   public static func discardDamagedLog(
     _ configuration: MemberConfiguration, movingTo archive: FilePath, disk: any Disk, salt: UInt64
-  ) throws(MemberError) -> (roster: MemberList, revision: Int64) {
+  ) throws(MemberError) -> (memberList: MemberList, revision: Int64) {
     var loader = StateLoader(configuration, disk)
     let manifest = try loader.loadManifest()
     var state = try loader.loadKeySpace(manifest.state)

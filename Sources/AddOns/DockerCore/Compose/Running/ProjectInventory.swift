@@ -106,7 +106,7 @@ public struct ProjectInventory: Sendable {
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(grouping: pods, by: \.service)
     let desired = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
-    return ownedObjects { address, found in
+    return topLevelObjects { address, found in
       guard let service = found.label(ComposeMetadata.service) else {
         return address.kind == "Pod" && found.owningService == nil
       }
@@ -143,7 +143,7 @@ public struct ProjectInventory: Sendable {
     let known = (project.document["services"]?.members ?? []).map {
       KubernetesNames.dnsLabel($0.name)
     }
-    return ownedObjects { _, found in found.owningService.map { !known.contains($0) } ?? false }
+    return topLevelObjects { _, found in found.owningService.map { !known.contains($0) } ?? false }
   }
 
   public func uninitializedMounts(of service: Service) -> [Mount] {
@@ -171,7 +171,7 @@ public struct ProjectInventory: Sendable {
 
   /// Returns the project's objects that satisfy `predicate`, excluding the pods of workloads, which
   /// are deleted with their owner.
-  func ownedObjects(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
+  func topLevelObjects(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
     let chosen = objects.filter { address, found in
       found.label(ComposeMetadata.project) == project
         && AnyKind.Object(value: found).metadata.ownerReferences.isEmpty

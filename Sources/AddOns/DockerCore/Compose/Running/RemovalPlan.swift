@@ -15,7 +15,7 @@ public struct RemovalPlan: Sendable {
     let others = inventory.workloads.filter { !services.contains($0.address.name) }
     let used = Set(
       others.flatMap { $0.object.at("spec", "template").mountedObjects(in: inventory.project) })
-    removals = inventory.ownedObjects { address, found in
+    removals = inventory.topLevelObjects { address, found in
       let owner = withAnonymousVolumes && !used.contains(address) ? found.anonymousVolumeOwner : nil
       return services.contains(found.owningService ?? owner ?? "")
     }
@@ -36,7 +36,7 @@ public struct RemovalPlan: Sendable {
               || declared.services.contains($0.object.annotation(ComposeMetadata.oneOff) ?? "")
           }.map(\.name)
       }
-    let orphans = inventory.ownedObjects { address, found in
+    let orphans = inventory.topLevelObjects { address, found in
       ProjectInventory.workloadKinds.contains(address.kind) && !found.hasOriginalName(in: services)
     }
     messages = orphans.map {
@@ -53,7 +53,7 @@ public struct RemovalPlan: Sendable {
     let templates = orphans.compactMap { inventory.objects[$0]?.at("spec", "template") }
     let used = Set(
       (templates + Array(otherPods.values)).flatMap { $0.mountedObjects(in: inventory.project) })
-    let selected = inventory.ownedObjects { address, found in
+    let selected = inventory.topLevelObjects { address, found in
       if let service = found.owningService ?? found.anonymousVolumeOwner {
         return labels?.contains(service) ?? true
       }
@@ -62,7 +62,7 @@ public struct RemovalPlan: Sendable {
         || withVolumes && found.hasOriginalName(in: declared?.volumes)
     }
     removals = selected.filter { !used.contains($0) }
-    let retained = inventory.ownedObjects { address, _ in
+    let retained = inventory.topLevelObjects { address, _ in
       withVolumes && address.kind == ProjectInventory.claimKind && !removals.contains(address)
     }
     messages += retained.map {

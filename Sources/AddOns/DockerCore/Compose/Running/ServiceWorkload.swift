@@ -235,7 +235,7 @@ extension ProjectInventory {
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(
       grouping: pods.sorted { ($0.pod.count, $0.pod) < ($1.pod.count, $1.pod) }, by: \.service)
-    return ownedObjects { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
+    return topLevelObjects { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
       $0.name < $1.name
     }.map {
       ServiceWorkload(

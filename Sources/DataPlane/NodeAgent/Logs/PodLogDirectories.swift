@@ -4,7 +4,7 @@ import Linux
 public import NodeAgentCore
 
 /// Chooses the location of each pod's container logs, and monitors `--pod-logs-dir`.
-final class PodLogDirectoryManager {
+final class PodLogDirectories {
   /// Nil if logs are stored in the pod directories.
   private let directory: String?
   private let rotation: LogRotation
