@@ -1,5 +1,6 @@
 """The object commands through the API: for the editor of one namespace, and beside another cluster."""
 
+import itertools
 import json
 import os
 import pty
@@ -22,8 +23,13 @@ def widget(**spec):
 
 
 class UserCase(Case):
+    numbers = itertools.count()
+
     def setUp(self):
-        super().setUp()
+        """Gives each test its own namespace."""
+        type(self).namespace = f"editor-{next(self.numbers)}"
+        self.create(manifest("Namespace", self.namespace))
+        self.addCleanup(self.delete, self.namespace, "namespaces")
         self.editor = self.kubeconfig("editor", "edit")
 
     def kubeconfig(self, name, role):
