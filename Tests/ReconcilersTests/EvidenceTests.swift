@@ -39,6 +39,21 @@ import Testing
     #expect(partial.sentence == "deployment/web has 2 of 2 pods available.")
   }
 
+  @Test mutating func `an Ingress and a ConfigMap need only their own namespace`() throws {
+    let backend: JSONValue = ["service": ["name": "web", "port": ["number": 80]]]
+    let metadata: JSONValue = ["name": "shop", "namespace": "default"]
+    scene.run(
+      ["apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata],
+      [
+        "apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": metadata,
+        "spec": ["defaultBackend": backend],
+      ])
+    let ingress = try explain(.ingress, "shop", mayList: Self.inOwnNamespace)
+    #expect(ingress.sentence.hasPrefix("ingress/shop is not served"))
+    let configMap = try explain(.configMap, "shop", mayList: Self.inOwnNamespace)
+    #expect(configMap.sentence.hasPrefix("configmap/shop exists"))
+  }
+
   @Test mutating func `an explanation is rejected if missing permissions would make it wrong`() {
     scene.run(WhyScene.workload(.deployment, "web"))
     let missing = #expect(throws: ExplanationInputs.MissingPermission.self) {

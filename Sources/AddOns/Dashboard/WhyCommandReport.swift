@@ -52,7 +52,9 @@ actor WhyCommandReport {
           + "for example, ?resource=pods&namespace=default&name=web")
     }
     let namespace = kind.isNamespaced ? context.target["namespace"] ?? "default" : ""
-    try context.requirePermission(AccessAttributes("get", kind, in: namespace, name: name))
+    try context.requirePermission(
+      AccessAttributes(
+        "get", kind, in: ObjectKey(kind, namespace: namespace, name: name).scope, name: name))
     // Search instead of looking up, because the query may contain text that is not a valid key.
     let found = context.view.objects(kind).first {
       $0.objectKey?.name == name && $0.objectKey?.namespace == namespace

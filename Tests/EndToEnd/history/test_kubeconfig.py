@@ -93,7 +93,7 @@ class Editor(UserCase):
         administrator = f"{self.cluster.folder}/kubeconfig"
         role = manifest("Role", "widgets", "rbac.authorization.k8s.io/v1",
                         rules=[{"apiGroups": ["example.com"], "resources": ["widgets"], "verbs": ["*"]}])
-        self.addCleanup(self.cluster.keelson, "delete", "crd", "widgets.example.com")
+        self.addCleanup(self.cluster.keelson, "delete", "crd", "widgets.example.com", "--ignore-not-found")
         self.remote("apply", "-n", self.namespace, objects=[widget(size=1, color="red"), WIDGETS, role], kubeconfig=administrator)
         self.kubectl("create", "rolebinding", "widgets", "--role=widgets", f"--serviceaccount={self.namespace}:editor")
         self.assertIn("Forbidden", self.remote("get", "crd", code=1))
@@ -103,6 +103,18 @@ class Editor(UserCase):
         self.assertEqual(self.remote("get", "wd").split(), ["NAME", "SIZE", "one", "7"])
         self.assertIn("widget/one exists", self.remote("why", "widget/one"))
         self.assertIn("deleted", self.remote("delete", "wd/one"))
+        for _ in range(2):
+            self.remote("delete", "--ignore-not-found", objects=[widget(), WIDGETS], kubeconfig=administrator)
+
+    def test_why_and_get_cover_what_the_user_may_read(self):
+        ingress = manifest("Ingress", "shop", "networking.k8s.io/v1", spec={"defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}})
+        self.remote("apply", objects=[ingress, manifest("ConfigMap", "stuck", metadata={"finalizers": ["example.com/hold"]})])
+        self.addCleanup(self.patch, "stuck", {"metadata": {"finalizers": None}}, "configmaps")
+        self.assertIn("timed out", self.remote("delete", "cm/stuck", "--timeout=100ms", code=1))
+        self.assertIn("the finalizer example.com/hold is still set", self.remote("why", "cm/stuck"))
+        self.assertRegex(self.remote("why", "ingress/shop"), "ingress/shop (is not served|returns 503)")
+        self.assertIn("is active", self.remote("why", f"ns/{self.namespace}"))
+        self.assertRegex(self.remote("get", "cm,nodes", code=1), "(?s)stuck.*Forbidden")
 
     def test_get_watches_changes(self):
         self.create(manifest("ConfigMap", "first"))

@@ -15,6 +15,7 @@ extension Explainer {
   }
 
   func explain(ingress: StoredObject) -> Explanation {
+    if isPartial { return explainReportedState(of: ingress) }
     let placement = IngressPlacement(ingress, in: view)
     let isServed = !placement.addresses.isEmpty
     let state = "\(ingress.title) is \(isServed ? "only partly served" : "not served")"
@@ -42,5 +43,28 @@ extension Explainer {
     }
     return Explanation(
       "\(ingress.title) is served at \(formatList(placement.addresses))", suggestion: hint)
+  }
+
+  /// Uses the status and the events, for a user who may not read the classes and the nodes.
+  private func explainReportedState(of object: StoredObject) -> Explanation {
+    let (ingress, warning) = (NetworkingV1.Ingress(object), newestWarningMessage(about: object))
+    let addresses = ingress.status.loadBalancer.ingress.map { $0.ip.isEmpty ? $0.hostname : $0.ip }
+    guard !addresses.isEmpty else {
+      return Explanation(
+        "\(object.title) is not served", warning ?? "no controller has given it an address",
+        suggestion: warning == nil ? "ask an administrator to check its IngressClass" : nil)
+    }
+    let paths = ingress.spec.rules.flatMap { $0.http?.paths ?? [] }
+    for backend in paths.map(\.backend) + [ingress.spec.defaultBackend].compactMap(\.self) {
+      guard let name = backend.service?.name else { continue }
+      let effect = "\(object.title) returns 503"
+      guard let service = view[ObjectKey(.service, namespace: object.meta.namespace, name: name)]
+      else { return Explanation(effect, "service/\(name) does not exist") }
+      if readyEndpointCount(of: service) == 0 {
+        return explain(service: service).prependingEffect(effect)
+      }
+    }
+    let state = "\(object.title) is served at \(formatList(addresses))"
+    return Explanation(state + (warning.map { ", but its last warning was that \($0)" } ?? ""))
   }
 }

@@ -57,7 +57,10 @@ public struct ExplanationInputs: Sendable {
     case .deployment?: kind == .pod || kind == .replicaSet
     case .replicaSet?, .statefulSet?, .daemonSet?, .replicationController?, .job?: kind == .pod
     case .service?: kind == .pod || kind == .endpointSlice
-    default: true
+    case .ingress?: [.service, .pod, .endpointSlice, .event].contains(kind)
+    case .networkPolicy?: kind == .pod
+    // A cluster-scoped object, such as a namespace, may be waiting for objects of any kind.
+    default: subject.meta.isBeingDeleted && subject.meta.namespace.isEmpty
     }
   }
 }

@@ -82,10 +82,15 @@ struct ObjectListing {
     var revision: Int64 = 0
     if named.objects.isEmpty {
       for kind in named.kinds {
-        let (objects, listed) = try await client.list(
-          kind, in: namespaceToList(kind), skipsUnreadable: true)
-        groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
-        revision = listed
+        do {
+          let (objects, listed) = try await client.list(
+            kind, in: namespaceToList(kind), skipsUnreadable: true)
+          groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
+          revision = listed
+        } catch let rejection as Rejection where rejection.code == 403 && named.kinds.count > 1 {
+          printError("Error from server (Forbidden): \(rejection.message)")
+          code = 1
+        }
       }
     } else {
       (groups, revision, code) = try await readNamedObjects()

@@ -18,7 +18,7 @@ enum ObjectCommand {
   /// The flags that select a store.
   private static let storeSettings = [
     "endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "master", "api-cacert",
-    "api-cert", "api-key", "scheduler-config",
+    "api-cert", "api-key",
   ]
 
   static func makeFlags(_ name: String, operands: String) -> FlagSet {
@@ -35,7 +35,7 @@ enum ObjectCommand {
       environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
     flags.declare(
       "namespace", letter: "n", .text, default: "default",
-      help: "namespace to use, unless a manifest specifies one")
+      help: "namespace of the objects; through the API, that of the kubeconfig context if unset")
     ClientConfiguration.declareFlags(&flags)
     return flags
   }
@@ -70,6 +70,9 @@ enum ObjectCommand {
           return try await body(values, client, loop)
         }
       case .api:
+        guard !values.isGiven("scheduler-config") else {
+          throw InvalidFlagError("--scheduler-config works only on a control plane host's store")
+        }
         let loop = try EventLoop()
         Signal.pipe.ignore()
         let api = try values.historyClient(loop: loop)
@@ -157,15 +160,14 @@ enum ObjectCommand {
         return value
       } catch let error as StoreError {
         guard let directory else { throw error }
-        let endpoints = configuration.endpoints
-        throw noLocalStoreError(error, flags, directory: directory, endpoints) ?? error
+        throw noLocalStoreError(error, flags, directory: directory) ?? error
       }
     }
   }
 
   /// Returns the explanation of an error whose cause is that this host has no usable store.
   private static func noLocalStoreError(
-    _ error: StoreError, _ flags: FlagSet, directory: String, _ endpoints: [String]
+    _ error: StoreError, _ flags: FlagSet, directory: String
   ) -> (any Error)? {
     let host = LocalStoreFinder.HostEnvironment.process
     let remote =
@@ -178,10 +180,9 @@ enum ObjectCommand {
         "error: this host is a worker node, which may not read the objects in the store.\n"
           + "To reach the cluster, \(remote) (\(hosts.joined(separator: ", "))).")
     }
-    let ports = endpoints.compactMap { $0.split(atLast: ":").flatMap { UInt16($0.after) } }
-    guard !error.isRejection, !Files.exists(host.clientFilePath),
-      !ports.contains(where: { host.isListening?($0) == true })
-    else { return nil }
+    guard !error.isRejection, !Files.exists(host.clientFilePath), !hasLocalStore() else {
+      return nil
+    }
     return ObjectCommandError(
       "error: there is no cluster in \(directory).\nFor a remote cluster, \(remote). For a "
         + "cluster on this host, run the command as its owner, set KEELSON_DIR, or run 'keelson up'."

@@ -113,7 +113,8 @@ private struct WhyCommandRunner {
     guard found.isEmpty else { return found }
     throw ObjectCommandError(
       "error: no workload, pod, Service, Ingress, PVC or node is named \"\(first)\" in namespace "
-        + "\(namespace); use -n for another namespace, or specify the kind, \(examples)")
+        + "\(namespace), or you may not read it; use -n for another namespace, or specify the "
+        + "kind, \(examples)")
   }
 
 }

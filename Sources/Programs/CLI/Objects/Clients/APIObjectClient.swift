@@ -120,10 +120,12 @@ struct APIObjectClient: ObjectClient {
     let response = try await client.send(
       method, path, contentType: body.map { _ in type }, body: Bytes(body?.text() ?? ""),
       timeout: Self.timeout)
-    if response.status.rawValue >= 400, let status = try? JSONValue(parsing: response.body),
-      status["kind"] == "Status"
-    {
-      throw Rejection.denied(AdmissionDenial(status: status))
+    if case let code = Int(response.status.rawValue), code >= 400 {
+      // The body is plain text for a path that is not served, such as that of a deleted CRD.
+      let message = APIFailure(status: code, body: response.body).description
+      let status = (try? JSONValue(parsing: response.body)) ?? ["message": .string(message)]
+      throw Rejection.denied(
+        AdmissionDenial(status: status.merging(["code": .number(Int64(code))])))
     }
     // Each field has the form `299 - "text"` (RFC 7234, section 5.5).
     let warnings = response.fields.filter { $0.name == "warning" }.compactMap {

@@ -20,12 +20,19 @@ struct StoreObjectClient: ObjectClient {
 
   private static let attemptsMax = 5
 
-  var namespace: String { values.text("namespace") }
+  /// Earlier releases ignore the context here, and their scripts must keep their target.
+  var namespace: String {
+    let name = values.text("namespace")
+    if case let other = contextNamespace, other != name {
+      printError("Note: using the namespace \(name), not \(other) of the kubeconfig; pass -n.")
+    }
+    return name
+  }
 
   var contextNamespace: String {
     guard !values.isGiven("namespace"), values.text("endpoints").isEmpty,
       let context = try? values.kubeconfigContext(fallsBackToUserFile: false)
-    else { return namespace }
+    else { return values.text("namespace") }
     return context.namespace
   }
 
