@@ -6,6 +6,7 @@ $KEELSON_SEED selects the broken host of each fault, and the order. $KEELSON_FAU
 import json
 import os
 import random
+import re
 import subprocess
 import time
 
@@ -62,8 +63,11 @@ class Outages(StatusCase):
         def result():
             seconds = time.monotonic() - start
             for finding in self.status(self.observer)["findings"]:
+                # If only one pair of hosts fails, the traffic does not show which of the two is broken.
+                pair = re.match(r"pod traffic between (\w+) and (\w+) fails", finding["message"])
+                is_named = host.name in (finding["host"], *(pair.groups() if pair else ())) \
+                    or f":80 on {host.name}" in finding["message"]
                 # Every host serves the certificate.
-                is_named = finding["host"] == host.name or f":80 on {host.name}" in finding["message"]
                 if finding["id"] in expected and (is_named or finding["subject"] == "ingress/default/shop"):
                     self.assertTrue(self.last["needsAction"])
                     return f"{finding['id']} after {seconds:.0f} s"
