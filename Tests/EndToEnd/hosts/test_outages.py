@@ -3,6 +3,7 @@
 $KEELSON_SEED selects the broken host of each fault, and the order. $KEELSON_FAULT selects faults by a part of their name.
 """
 
+import contextlib
 import json
 import os
 import random
@@ -14,7 +15,7 @@ import lab
 import shop
 from machines import API_ADDRESS
 from outages import FAULTS, Scene
-from test_status import StatusCase
+from test_status import StatusCase, hung
 
 SEED = int(os.environ.get("KEELSON_SEED", "1"))
 PARTS = 4
@@ -96,13 +97,26 @@ class Outages(StatusCase):
 
 
 class Overload(StatusCase):
-    @lab.slow(300)
-    def test_overloaded_cpus_are_no_loss_of_quorum(self):
+    def start_servers(self):
         first, *others = self.machines("c1", "c2", "c3")
         first.run(f"keelson init --api-address {API_ADDRESS}")
         for host in others:
             host.join(first, "all")
         self.await_findings(first)
+        return first, *others
+
+    @lab.slow(30)
+    def test_members_that_get_no_cpu_for_five_seconds_keep_their_quorum(self):
+        hosts = self.start_servers()
+        with hung(*((host, f"{host.name}-store") for host in hosts)):
+            status = self.enterContext(subprocess.Popen(hosts[0].command("keelson status -o json"), stdout=subprocess.PIPE))
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                status.wait(5)
+        self.assertNotIn("NoQuorum", [each["id"] for each in json.load(status.stdout)["findings"]])
+
+    @lab.slow(300)
+    def test_overloaded_cpus_are_no_loss_of_quorum(self):
+        first = self.start_servers()[0]
         for _ in range(12 * os.cpu_count()):
             # The scheduler may share the CPUs among sessions.
             loop = self.enterContext(subprocess.Popen(["sh", "-c", "while :; do :; done"], start_new_session=True))
