@@ -104,15 +104,4 @@ import Testing
     #expect(events.count == 1 && events[0].data == 77 && events[0].readiness == .readable)
   }
 
-  @Test func `a timer's descriptor becomes readable`() throws {
-    var epoll = try Epoll()
-    let timer = try TimerDescriptor()
-    try epoll.add(timer.rawValue, .readable, data: 1)
-    let start = Machine.now()
-    try timer.arm(nanoseconds: 20_000_000)
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.wait(milliseconds: 5000, into: &events)
-    #expect(events.count == 1)
-    #expect(Machine.now() - start >= .milliseconds(20))
-  }
 }

@@ -32,7 +32,6 @@
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
-#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <time.h>
@@ -94,16 +93,6 @@ int64_t clinux_eventfd_take(int fd) {
     if (read(fd, &value, sizeof value) >= 0) return (int64_t)value;
     if (errno != EINTR) return -errno;
   }
-}
-
-int clinux_timerfd(void) {
-  return result(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
-}
-
-int clinux_timerfd_arm(int fd, int64_t nanoseconds) {
-  struct itimerspec spec = {
-      .it_value = {.tv_sec = nanoseconds / 1000000000, .tv_nsec = nanoseconds % 1000000000}};
-  return result(timerfd_settime(fd, 0, &spec, NULL));
 }
 
 static void signal_set(uint64_t mask, sigset_t *set) {

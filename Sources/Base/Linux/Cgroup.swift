@@ -45,9 +45,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
     -> [DelegationFailure]
   {
     guard let root = unifiedMount, directory == root || directory.hasPrefix(bytes: root + "/")
-    else {
-      return []
-    }
+    else { return [] }
     var levels = [root]
     for name in directory.dropFirst(root.count).split(byte: "/") {
       levels.append("\(levels[levels.count - 1])/\(name)")
@@ -67,8 +65,8 @@ public struct CgroupHierarchy: Hashable, Sendable {
     }
   }
 
-  /// A cgroup that has processes cannot enable controllers. The host's root cgroup is exempt, but
-  /// the root of a container's cgroup namespace is not, so its processes move to a child first.
+  /// Enables a controller for the children of a cgroup. That fails if the cgroup has processes,
+  /// except in the host's root cgroup, so those in a container's root cgroup are moved to a child.
   private func enable(_ controller: String, in cgroup: String) throws(Errno) {
     // A process can fork while the others are moved.
     var attemptsLeft = 8
@@ -101,11 +99,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
     let unified = unifiedMount(in: mounts)
     var controllers = ""
     if let unified {
-      do {
-        controllers = try Files.read(unified + "/cgroup.controllers").text
-      } catch .notFound {
-        controllers = ""
-      }
+      do { controllers = try Files.read(unified + "/cgroup.controllers").text } catch .notFound {}
     }
     return CgroupHierarchy(mountInfo: mounts, groups: groups, unifiedControllers: controllers)
   }
@@ -114,18 +108,16 @@ public struct CgroupHierarchy: Hashable, Sendable {
   /// cgroup.controllers.
   public init(mountInfo: String, groups: String, unifiedControllers: String) {
     var own: [String: String] = [:]
-    var known: Set<String> = []
     for line in groups.split(byte: "\n") {
       let parts = line.split(byte: ":", maxSplits: 2, omittingEmptySubsequences: false)
       guard parts.count == 3 else { continue }
       for controller in parts[1].split(byte: ",", omittingEmptySubsequences: false) {
         own[String(controller)] = String(parts[2])
-        known.insert(String(controller))
       }
     }
     var mounts: [String: String] = [:]
     for mount in CgroupHierarchy.mounts(in: mountInfo) where mount.type == "cgroup" {
-      for option in mount.options where known.contains(option) && !option.hasPrefix("name=") {
+      for option in mount.options where own[option] != nil && !option.hasPrefix("name=") {
         mounts[option] = mounts[option] ?? mount.directory
       }
     }

@@ -14,6 +14,6 @@ extension CrashContext {
   /// reported like a crash. Call it once, after `reportCrashes` and on the same thread.
   public func abortStalledWork(afterSeconds limit: Int32) throws(Errno) {
     // Safety: `reportCrashes` keeps the counter alive.
-    _ = try checkErrno(unsafe clinux_abort_stalled_work(seconds, limit))
+    try checkErrno(unsafe clinux_abort_stalled_work(seconds, limit))
   }
 }

@@ -30,11 +30,11 @@ public struct DatagramSocket: ~Copyable {
   /// reuse.
   public static func bind(to address: SocketAddress) throws(Errno) -> DatagramSocket {
     let socket = try DatagramSocket(for: address)
-    _ = try checkErrno(clinux_reuse_address(socket.rawValue))
-    _ = try checkErrno(clinux_free_bind(socket.rawValue))
-    _ = try checkErrno(clinux_datagram_room(socket.rawValue, serverBufferBytes))
+    try checkErrno(clinux_reuse_address(socket.rawValue))
+    try checkErrno(clinux_free_bind(socket.rawValue))
+    try checkErrno(clinux_datagram_room(socket.rawValue, serverBufferBytes))
     var system = address.system
-    _ = try checkErrno(unsafe clinux_bind(socket.rawValue, &system))
+    try checkErrno(unsafe clinux_bind(socket.rawValue, &system))
     return socket
   }
 
@@ -43,7 +43,7 @@ public struct DatagramSocket: ~Copyable {
   public static func connect(to address: SocketAddress) throws(Errno) -> DatagramSocket {
     let socket = try DatagramSocket(for: address)
     var system = address.system
-    _ = try checkErrno(unsafe clinux_connect(socket.rawValue, &system))
+    try checkErrno(unsafe clinux_connect(socket.rawValue, &system))
     return socket
   }
 
@@ -53,7 +53,7 @@ public struct DatagramSocket: ~Copyable {
     let outcome = unsafe bytes.withUnsafeBytes {
       unsafe clinux_send_to(rawValue, $0.baseAddress, $0.count, &system)
     }
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
   }
 
   /// Receives the next datagram, truncated to the buffer's size. Returns nil if none is pending.

@@ -7,7 +7,7 @@ internal import CLinux
 /// It follows no symbolic link and crosses no mount point, even while the tree changes. Names need
 /// not be UTF-8, and the tree may be deeper than the maximum path length.
 public enum DirectoryWalk {
-  /// An entry is valid only during its visit.
+  /// A file or directory in the tree. It is valid only inside the closure that receives it.
   public struct Entry {
     public let status: FileStatus
     fileprivate let directory: Int32
@@ -22,20 +22,20 @@ public enum DirectoryWalk {
       // Read the mode again, because the name may refer to another file than when `status` was
       // read.
       let mode = try file.status().mode
-      _ = try checkErrno(clinux_set_group(file.rawValue, group))
+      try checkErrno(clinux_set_group(file.rawValue, group))
       try Files.setMode(file.procPath, mode | bits)
       try file.close()
     }
 
     /// Sets both the user and the group. A symbolic link is not followed.
     public func setOwner(_ id: UInt32) throws(Errno) {
-      _ = try checkErrno(unsafe clinux_set_owner(rawPath, Int64(id), Int64(id)))
+      try checkErrno(unsafe clinux_set_owner(rawPath, Int64(id), Int64(id)))
     }
 
     var path: String { text(ofCString: rawPath) }
 
     func remove() throws(Errno) {
-      _ = try checkErrno(unsafe clinux_unlink(directory, name, status.kind == .directory ? 1 : 0))
+      try checkErrno(unsafe clinux_unlink(directory, name, status.kind == .directory ? 1 : 0))
     }
 
     fileprivate var isMountPoint: Bool { unsafe clinux_is_mount_point(rawPath) == 1 }
@@ -65,7 +65,7 @@ public enum DirectoryWalk {
           unsafe context.assumingMemoryBound(to: [[CChar]].self).pointee.append(copy)
         }
       }
-      _ = try checkErrno(outcome)
+      try checkErrno(outcome)
     }
   }
 
@@ -81,7 +81,7 @@ public enum DirectoryWalk {
       do throws(Errno) {
         if let name = level.unvisited.popLast() {
           var status = clinux_status()
-          _ = try checkErrno(unsafe clinux_status(directory.rawValue, name, 0, &status))
+          try checkErrno(unsafe clinux_status(directory.rawValue, name, 0, &status))
           let entry = Entry(status: FileStatus(status), directory: directory.rawValue, name: name)
           guard entry.status.kind == .directory, !entry.isMountPoint else {
             try body(entry)

@@ -21,28 +21,25 @@ public struct DirectoryWatch: ~Copyable {
   /// The descriptor, which is readable while changes are pending.
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// Watches a directory. Adding it again returns the same token. With `writes`, every write and
+  /// Watches a directory. Adding it again returns the same ID. With `writes`, every write and
   /// every created entry is reported too.
   public func add(_ directory: String, writes: Bool = false) throws(Errno) -> WatchID {
     // Safety: the pointer is read during the call only.
-    WatchID(
-      number: try checkErrno(
-        unsafe directory.withCString {
-          unsafe writes
-            ? clinux_inotify_watch_writes(descriptor.rawValue, $0)
-            : clinux_inotify_watch(descriptor.rawValue, $0)
-        }))
+    let outcome =
+      unsafe writes
+      ? clinux_inotify_watch_writes(rawValue, directory) : clinux_inotify_watch(rawValue, directory)
+    return WatchID(number: try checkErrno(outcome))
   }
 
   public func remove(_ token: WatchID) throws(Errno) {
-    _ = try checkErrno(clinux_inotify_unwatch(descriptor.rawValue, token.number))
+    try checkErrno(clinux_inotify_unwatch(descriptor.rawValue, token.number))
   }
 
   /// Returns the pending changes in order.
   public func readChanges() throws(Errno) -> [Change] {
     var changes: [Change] = []
     // Safety: the callback runs during the call only, on this thread, and copies the name.
-    _ = try checkErrno(
+    try checkErrno(
       unsafe withUnsafeMutablePointer(to: &changes) { list in
         unsafe clinux_inotify_take(descriptor.rawValue, list) { context, watch, name in
           guard let context = unsafe context, let name = unsafe name else { return }

@@ -31,28 +31,25 @@ public struct Epoll: ~Copyable {
 
   /// Adds a descriptor; `data` comes back with its events.
   public func add(_ number: Int32, _ interest: Readiness, data: UInt64) throws(Errno) {
-    _ = try checkErrno(clinux_epoll_add(descriptor.rawValue, number, interest.rawValue, data))
+    try checkErrno(clinux_epoll_add(descriptor.rawValue, number, interest.rawValue, data))
   }
 
   public func modify(_ number: Int32, _ interest: Readiness, data: UInt64) throws(Errno) {
-    _ = try checkErrno(clinux_epoll_modify(descriptor.rawValue, number, interest.rawValue, data))
+    try checkErrno(clinux_epoll_modify(descriptor.rawValue, number, interest.rawValue, data))
   }
 
   public func remove(_ number: Int32) throws(Errno) {
-    _ = try checkErrno(clinux_epoll_remove(descriptor.rawValue, number))
+    try checkErrno(clinux_epoll_remove(descriptor.rawValue, number))
   }
 
   /// Waits up to `milliseconds` (-1 for no limit), and appends at most 256 events to `events`.
   public mutating func wait(
     milliseconds: Int32, into events: inout [(data: UInt64, readiness: Readiness)]
   ) throws(Errno) {
-    let number = descriptor.rawValue
     // Safety: the call writes at most 256 events.
-    let outcome = unsafe buffer.withUnsafeMutableBufferPointer {
-      unsafe clinux_epoll_wait(number, $0.baseAddress, 256, milliseconds)
-    }
-    let count = Int(try checkErrno(outcome))
-    for index in 0..<count {
+    let count = try checkErrno(
+      unsafe clinux_epoll_wait(descriptor.rawValue, &buffer, 256, milliseconds))
+    for index in 0..<Int(count) {
       events.append((buffer[index].data, Readiness(rawValue: buffer[index].events)))
     }
   }
@@ -62,7 +59,8 @@ public struct Epoll: ~Copyable {
 public struct EventDescriptor: ~Copyable, Sendable {
   private let descriptor: FileDescriptor
 
-  /// With `blocking`, `consume` waits for a signal. With `semaphore`, each signal wakes one waiter.
+  /// With `blocking`, `resetCounter` waits for a signal. With `semaphore`, each signal wakes one
+  /// waiter.
   public init(blocking: Bool, semaphore: Bool = false) throws(Errno) {
     let outcome = clinux_eventfd(blocking ? 0 : 1, semaphore ? 1 : 0)
     descriptor = FileDescriptor(owning: try checkErrno(outcome))
@@ -70,7 +68,7 @@ public struct EventDescriptor: ~Copyable, Sendable {
 
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// May be called on any thread.
+  /// Increments the counter. Any thread may call it.
   public func signal() {
     let outcome = clinux_eventfd_signal(descriptor.rawValue)
     // EAGAIN means that the counter is at its maximum, so the reader is already awake.
@@ -80,26 +78,6 @@ public struct EventDescriptor: ~Copyable, Sendable {
 
   /// Resets the counter. A blocking descriptor first waits until it is incremented.
   public func resetCounter() {
-    _ = clinux_eventfd_take(descriptor.rawValue)
-  }
-}
-
-/// A timer that wakes an epoll loop with nanosecond precision, timerfd_create(2).
-public struct TimerDescriptor: ~Copyable {
-  private let descriptor: FileDescriptor
-
-  public init() throws(Errno) {
-    descriptor = FileDescriptor(owning: try checkErrno(clinux_timerfd()))
-  }
-
-  public var rawValue: Int32 { descriptor.rawValue }
-
-  /// Fires once after `nanoseconds` (at least 1); nil disarms.
-  public func arm(nanoseconds: Int64?) throws(Errno) {
-    _ = try checkErrno(clinux_timerfd_arm(descriptor.rawValue, nanoseconds.map { max($0, 1) } ?? 0))
-  }
-
-  public func clearExpirations() {
     _ = clinux_eventfd_take(descriptor.rawValue)
   }
 }
@@ -154,7 +132,7 @@ public struct SignalDescriptor: ~Copyable {
   /// default action.
   public init(_ signals: [Signal]) throws(Errno) {
     let mask = Signal.mask(signals)
-    _ = try checkErrno(clinux_signals_block(mask))
+    try checkErrno(clinux_signals_block(mask))
     descriptor = FileDescriptor(owning: try checkErrno(clinux_signalfd(mask)))
   }
 

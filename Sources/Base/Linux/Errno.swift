@@ -40,7 +40,6 @@ public struct Errno: Error, Hashable, Sendable {
   public static let brokenPipe = Errno(rawValue: 32)
   public static let directoryNotEmpty = Errno(rawValue: 39)
   public static let badMessage = Errno(rawValue: 74)
-  public static let addressFamilyUnsupported = Errno(rawValue: 97)
   public static let addressInUse = Errno(rawValue: 98)
   public static let addressUnavailable = Errno(rawValue: 99)
   public static let notSupported = Errno(rawValue: 95)
@@ -60,9 +59,7 @@ extension Errno: CustomStringConvertible {
   public var description: String {
     var buffer = [CChar](repeating: 0, count: 128)
     // Safety: the call writes at most `count` bytes and ends them with a zero.
-    unsafe buffer.withUnsafeMutableBufferPointer { pointer in
-      unsafe clinux_error_text(rawValue, pointer.baseAddress, pointer.count)
-    }
+    unsafe clinux_error_text(rawValue, &buffer, 128)
     return text(ofCString: buffer) + (explanation.map { " (\($0))" } ?? "")
   }
 }
@@ -74,7 +71,7 @@ func text(ofCString characters: [CChar]) -> String {
 }
 
 /// Returns the result of a CLinux call, or throws if it is a negated errno.
-@inline(__always)
+@inline(__always) @discardableResult
 func checkErrno<Value: SignedInteger & FixedWidthInteger>(_ value: Value) throws(Errno) -> Value {
   guard value >= 0 else { throw Errno(rawValue: Int32(-value)) }
   return value

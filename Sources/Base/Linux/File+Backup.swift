@@ -1,12 +1,11 @@
 internal import CLinux
 
-/// Calls that backups need.
 extension Files {
   /// Removes the file if SIGHUP, SIGINT or SIGTERM terminates this process. Each call replaces the
   /// path of the previous call. Signals that the process ignores or handles do not remove the file.
   public static func removeOnTermination(_ path: String) throws(Errno) {
     // Safety: the call copies the path.
-    _ = try checkErrno(unsafe clinux_remove_on_termination(path))
+    try checkErrno(unsafe clinux_remove_on_termination(path))
   }
 }
 
@@ -23,7 +22,7 @@ extension FileDescriptor {
         unsafe context.assumingMemoryBound(to: [Range<UInt64>].self).pointee.append(extent)
       }
     }
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
     return extents
   }
 }

@@ -8,7 +8,7 @@ extension Files {
   /// Sets the owner. Nil leaves the user or the group unchanged. A symbolic link is not followed.
   public static func setOwner(_ path: String, user: UInt32?, group: UInt32?) throws(Errno) {
     let (user, group) = (user.map { Int64($0) } ?? -1, group.map { Int64($0) } ?? -1)
-    _ = try checkErrno(unsafe clinux_set_owner(path, user, group))
+    try checkErrno(unsafe clinux_set_owner(path, user, group))
   }
 
   /// The file types that mknod(2) creates, by their mode bits.
@@ -21,7 +21,7 @@ extension Files {
   public static func makeNode(
     _ path: String, _ kind: NodeKind, mode: UInt32 = 0o600, major: UInt32 = 0, minor: UInt32 = 0
   ) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_make_node(path, kind.rawValue | mode, major, minor))
+    try checkErrno(unsafe clinux_make_node(path, kind.rawValue | mode, major, minor))
   }
 
   /// Tells the file system that future subdirectories of this directory are unrelated, so that it
@@ -36,7 +36,7 @@ extension Files {
   {
     let file = FileDescriptor(owning: try checkErrno(unsafe clinux_memory_file(name, 1)))
     try file.write(contents)
-    _ = try checkErrno(clinux_seal(file.rawValue))
+    try checkErrno(clinux_seal(file.rawValue))
     return file
   }
 
@@ -58,18 +58,10 @@ extension Files {
   public static func resolvePath(
     _ path: String, in directory: borrowing FileDescriptor, _ confinement: PathConfinement
   ) throws(Errno) -> FileDescriptor {
-    FileDescriptor(
-      owning: try checkErrno(
-        unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)))
+    let outcome = unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)
+    return FileDescriptor(owning: try checkErrno(outcome))
   }
-}
 
-extension FileDescriptor {
-  /// A path by which this process reaches exactly this file, as long as the descriptor is open.
-  public var procPath: String { "/proc/self/fd/\(rawValue)" }
-}
-
-extension Files {
   /// Returns the error if a file's file system is read-only or has failed. Nothing is written.
   /// After an error, ext4 rejects writes although its mount options may still say `rw`.
   public static func writeFailure(ofExisting path: String) -> Errno? {
@@ -80,4 +72,9 @@ extension Files {
       return error == .readOnly || error == .inputOutput ? error : nil
     }
   }
+}
+
+extension FileDescriptor {
+  /// A path by which this process reaches exactly this file, as long as the descriptor is open.
+  public var procPath: String { "/proc/self/fd/\(rawValue)" }
 }

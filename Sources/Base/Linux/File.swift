@@ -114,31 +114,31 @@ public enum Files {
   }
 
   public static func rename(_ source: String, to target: String) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_rename(clinux_at_cwd, source, target))
+    try checkErrno(unsafe clinux_rename(clinux_at_cwd, source, target))
   }
 
   public static func rename(
     _ source: String, to target: String, in directory: borrowing FileDescriptor
   ) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_rename(directory.rawValue, source, target))
+    try checkErrno(unsafe clinux_rename(directory.rawValue, source, target))
   }
 
   public static func remove(_ path: String, in directory: borrowing FileDescriptor) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_unlink(directory.rawValue, path, 0))
+    try checkErrno(unsafe clinux_unlink(directory.rawValue, path, 0))
   }
 
   public static func makeDirectory(
     _ path: String, in directory: borrowing FileDescriptor, mode: UInt32 = 0o700
   ) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_mkdir(directory.rawValue, path, mode))
+    try checkErrno(unsafe clinux_mkdir(directory.rawValue, path, mode))
   }
 
   public static func remove(_ path: String) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 0))
+    try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 0))
   }
 
   public static func removeDirectory(_ path: String) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 1))
+    try checkErrno(unsafe clinux_unlink(clinux_at_cwd, path, 1))
   }
 
   /// Removes a file or a directory recursively. Links are removed, not followed. A missing path is
@@ -154,7 +154,7 @@ public enum Files {
   }
 
   public static func makeDirectory(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
+    try checkErrno(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
   }
 
   /// Creates the directory and its parents. It is no error if they exist.
@@ -186,7 +186,7 @@ public enum Files {
 
   public static func status(_ path: String, followLinks: Bool = true) throws(Errno) -> FileStatus {
     var status = clinux_status()
-    _ = try checkErrno(unsafe clinux_status(clinux_at_cwd, path, followLinks ? 1 : 0, &status))
+    try checkErrno(unsafe clinux_status(clinux_at_cwd, path, followLinks ? 1 : 0, &status))
     return FileStatus(status)
   }
 
@@ -198,7 +198,7 @@ public enum Files {
 
   public static func fileSystemSpace(_ path: String) throws(Errno) -> FileSystemSpace {
     var space = clinux_space()
-    _ = try checkErrno(unsafe clinux_space(path, &space))
+    try checkErrno(unsafe clinux_space(path, &space))
     return FileSystemSpace(
       totalBytes: space.total_bytes, availableBytes: space.available_bytes,
       totalInodes: space.total_inodes, freeInodes: space.free_inodes,
@@ -206,20 +206,17 @@ public enum Files {
   }
 
   public static func setMode(_ path: String, _ mode: UInt32) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_chmod(clinux_at_cwd, path, mode))
+    try checkErrno(unsafe clinux_chmod(clinux_at_cwd, path, mode))
   }
 
   public static func makeSymbolicLink(_ path: String, to target: String) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_symlink(target, clinux_at_cwd, path))
+    try checkErrno(unsafe clinux_symlink(target, clinux_at_cwd, path))
   }
 
   public static func linkTarget(_ path: String) throws(Errno) -> String {
     var buffer = [CChar](repeating: 0, count: 4097)
     // Safety: the call writes at most 4096 bytes; the last stays zero.
-    let outcome = unsafe buffer.withUnsafeMutableBufferPointer {
-      unsafe clinux_readlink(clinux_at_cwd, path, $0.baseAddress, 4096)
-    }
-    _ = try checkErrno(outcome)
+    try checkErrno(unsafe clinux_readlink(clinux_at_cwd, path, &buffer, 4096))
     return text(ofCString: buffer)
   }
 
@@ -244,7 +241,7 @@ public enum Files {
         unsafe list.pointee.append(String(cString: name))
       }
     }
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
     return names.sorted()
   }
 }

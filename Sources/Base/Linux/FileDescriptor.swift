@@ -21,7 +21,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
   public consuming func close() throws(Errno) {
     let number = rawValue
     discard self
-    _ = try checkErrno(clinux_close(number))
+    try checkErrno(clinux_close(number))
   }
 
   /// Returns the descriptor number and gives up ownership. The caller must close it.
@@ -37,14 +37,14 @@ public struct FileDescriptor: ~Copyable, Sendable {
   }
 
   public borrowing func setNonblocking() throws(Errno) {
-    _ = try checkErrno(clinux_nonblocking(rawValue))
+    try checkErrno(clinux_nonblocking(rawValue))
   }
 
   /// Reads up to `count` bytes. Returns no bytes at the end of the file, and throws
   /// `Errno.wouldBlock` if no data is available yet.
   public borrowing func read(_ count: Int) throws(Errno) -> Bytes {
     let number = rawValue
-    return try unsafe readBytes(count) { pointer in unsafe clinux_read(number, pointer, count) }
+    return try unsafe readBytes(count) { unsafe clinux_read(number, $0, count) }
   }
 
   /// Reads `count` bytes from `offset`, or fewer at the end of the file.
@@ -103,27 +103,27 @@ public struct FileDescriptor: ~Copyable, Sendable {
       }
       return 0
     }
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
   }
 
   /// Makes the written data and the file size durable with fdatasync(2).
-  public borrowing func syncData() throws(Errno) { _ = try checkErrno(clinux_fdatasync(rawValue)) }
+  public borrowing func syncData() throws(Errno) { try checkErrno(clinux_fdatasync(rawValue)) }
 
   /// Calls fsync(2). For a directory, this makes its entries durable.
-  public borrowing func sync() throws(Errno) { _ = try checkErrno(clinux_fsync(rawValue)) }
+  public borrowing func sync() throws(Errno) { try checkErrno(clinux_fsync(rawValue)) }
 
   /// Throws `Errno.notSupported` if the file system cannot preallocate space.
   public borrowing func allocate(from offset: UInt64, count: UInt64) throws(Errno) {
-    _ = try checkErrno(clinux_allocate(rawValue, Int64(offset), Int64(count)))
+    try checkErrno(clinux_allocate(rawValue, Int64(offset), Int64(count)))
   }
 
   public borrowing func truncate(to size: UInt64) throws(Errno) {
-    _ = try checkErrno(clinux_truncate(rawValue, Int64(size)))
+    try checkErrno(clinux_truncate(rawValue, Int64(size)))
   }
 
   public borrowing func status() throws(Errno) -> FileStatus {
     var status = clinux_status()
-    _ = try checkErrno(unsafe clinux_fstatus(rawValue, &status))
+    try checkErrno(unsafe clinux_fstatus(rawValue, &status))
     return FileStatus(status)
   }
 
@@ -135,25 +135,27 @@ public struct FileDescriptor: ~Copyable, Sendable {
 
   /// flock(2); blocks until the lock is free.
   public borrowing func lock(exclusive: Bool = true) throws(Errno) {
-    _ = try checkErrno(clinux_lock(rawValue, exclusive ? 1 : 0, 1))
+    try checkErrno(clinux_lock(rawValue, exclusive ? 1 : 0, 1))
   }
 
-  public borrowing func unlock() throws(Errno) { _ = try checkErrno(clinux_unlock(rawValue)) }
+  public borrowing func unlock() throws(Errno) { try checkErrno(clinux_unlock(rawValue)) }
 
   public var isTerminal: Bool { clinux_is_terminal(rawValue) == 1 }
 
-  private borrowing func readBytes(
-    _ count: Int, _ body: (UnsafeMutableRawPointer?) -> Int64
-  ) throws(Errno) -> Bytes {
-    var outcome: Int64 = 0
-    // Safety: `body` writes at most `count` bytes and returns the number written.
-    let array = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-      outcome = unsafe body(UnsafeMutableRawPointer(buffer.baseAddress))
-      filled = max(0, Int(outcome))
-    }
-    _ = try checkErrno(outcome)
-    return Bytes(array)
+}
+
+/// Returns the bytes that `body` reads into a new buffer, or throws its negated errno.
+private func readBytes(_ count: Int, _ body: (UnsafeMutableRawPointer?) -> Int64) throws(Errno)
+  -> Bytes
+{
+  var outcome: Int64 = 0
+  // Safety: `body` writes at most `count` bytes and returns the number written.
+  let array = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+    outcome = unsafe body(UnsafeMutableRawPointer(buffer.baseAddress))
+    filled = max(0, Int(outcome))
   }
+  try checkErrno(outcome)
+  return Bytes(array)
 }
 
 /// The two ends of a pipe, closed on exec.
@@ -164,10 +166,7 @@ public struct Pipe: ~Copyable {
   public init() throws(Errno) {
     var ends: [Int32] = [-1, -1]
     // Safety: the call writes two descriptors.
-    let outcome = unsafe ends.withUnsafeMutableBufferPointer {
-      unsafe clinux_pipe($0.baseAddress)
-    }
-    _ = try checkErrno(outcome)
+    try checkErrno(unsafe clinux_pipe(&ends))
     reader = FileDescriptor(owning: ends[0])
     writer = FileDescriptor(owning: ends[1])
   }
@@ -211,13 +210,7 @@ public enum StandardStream: Int32, Sendable {
 
   /// Reads up to `count` bytes. Returns no bytes at the end of the stream.
   public func read(_ count: Int) throws(Errno) -> Bytes {
-    var outcome: Int64 = 0
     // Safety: the call writes at most `count` bytes and returns the number written.
-    let array = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-      outcome = unsafe clinux_read(rawValue, buffer.baseAddress, count)
-      filled = max(0, Int(outcome))
-    }
-    _ = try checkErrno(outcome)
-    return Bytes(array)
+    try unsafe readBytes(count) { unsafe clinux_read(rawValue, $0, count) }
   }
 }

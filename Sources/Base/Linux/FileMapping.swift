@@ -24,7 +24,7 @@ internal import CLinux
     // descriptor.
     let outcome = unsafe clinux_map(descriptor.rawValue, count, &address)
     unsafe start = UnsafeRawPointer(address)
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
   }
 
   deinit {

@@ -22,7 +22,7 @@ public struct FrameSocket: ~Copyable {
   /// Joins a multicast hardware address, so that its frames are also received.
   public func joinMulticastGroup(_ group: [UInt8]) throws(Errno) {
     precondition(group.count == 6, "a hardware address has six bytes")
-    _ = try checkErrno(unsafe clinux_frame_join(rawValue, link, group))
+    try checkErrno(unsafe clinux_frame_join(rawValue, link, group))
   }
 
   public func send(_ frame: Bytes) throws(Errno) { _ = try descriptor.writeSome(frame) }

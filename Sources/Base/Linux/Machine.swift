@@ -39,10 +39,7 @@ public enum Machine {
   public static func hostName() throws(Errno) -> String {
     var buffer = [CChar](repeating: 0, count: 256)
     // Safety: the call writes at most 256 bytes and ends them with a zero.
-    let outcome = unsafe buffer.withUnsafeMutableBufferPointer {
-      unsafe clinux_host_name($0.baseAddress, 256)
-    }
-    _ = try checkErrno(outcome)
+    try checkErrno(unsafe clinux_host_name(&buffer, 256))
     return text(ofCString: buffer)
   }
 
@@ -75,13 +72,13 @@ public enum Machine {
   public static func openFilesLimit() throws(Errno) -> (soft: UInt64, hard: UInt64) {
     var soft: UInt64 = 0
     var hard: UInt64 = 0
-    _ = try checkErrno(unsafe clinux_limit_open_files(&soft, &hard))
+    try checkErrno(unsafe clinux_limit_open_files(&soft, &hard))
     return (soft, hard)
   }
 
   public static func raiseOpenFilesLimit() throws(Errno) {
     let limit = try openFilesLimit()
-    _ = try checkErrno(clinux_set_limit_open_files(limit.hard, limit.hard))
+    try checkErrno(clinux_set_limit_open_files(limit.hard, limit.hard))
   }
 
   /// Limits the freed memory that the allocator retains. Call it before starting threads.
@@ -108,7 +105,7 @@ public enum Machine {
     unsafe clinux_crc32c_instruction()
   }
 
-  /// Call this before starting threads.
+  /// Makes `CRC32C` use the processor's instruction. Call it before starting threads.
   public static func enableHardwareChecksums() {
     // Safety: no other thread reads it yet.
     unsafe CRC32C.acceleratedStep = hardwareChecksumStep
@@ -116,16 +113,14 @@ public enum Machine {
 
   /// Makes orphaned descendants children of this process, so that it can reap them.
   public static func becomeSubreaper() throws(Errno) {
-    _ = try checkErrno(clinux_set_child_subreaper())
+    try checkErrno(clinux_set_child_subreaper())
   }
 
   public static var processID: Int32 { clinux_process_id() }
 
   /// The effective user; 0 is root.
   public static var userID: UInt32 { clinux_user_id() }
-}
 
-extension Machine {
   /// Exits immediately with the code, without running exit handlers.
   public static func exit(_ code: Int32) -> Never {
     clinux_exit(code)
@@ -135,9 +130,7 @@ extension Machine {
 /// Threads of the operating system.
 public enum Thread {
   /// Starts a detached thread. `name` is what `ps -T` shows, at most 15 bytes.
-  public static func start(
-    name: String, _ body: sending @escaping () -> Void
-  ) throws(Errno) {
+  public static func start(name: String, _ body: sending @escaping () -> Void) throws(Errno) {
     let box = ThreadBody(name: name, body: body)
     let context = unsafe Unmanaged.passRetained(box)
     // Safety: the retained box is released exactly once: by the thread, or here if none started.
@@ -148,7 +141,7 @@ public enum Thread {
       box.body()
     }
     if outcome < 0 { unsafe context.release() }
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
   }
 }
 

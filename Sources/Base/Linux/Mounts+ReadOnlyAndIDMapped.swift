@@ -15,7 +15,7 @@ extension Mounts {
     _ source: String, at target: String, idMappedTo userNamespace: borrowing FileDescriptor,
     isReadOnly: Bool
   ) throws(Errno) {
-    _ = try checkErrno(
+    try checkErrno(
       unsafe clinux_bind_shifted(source, target, userNamespace.rawValue, isReadOnly ? 1 : 0))
   }
 }

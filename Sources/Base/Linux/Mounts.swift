@@ -28,7 +28,7 @@ public enum Mounts {
     _ source: String, at target: String, type: String = "", _ flags: Flags = [],
     options: String = ""
   ) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_mount(source, target, type, flags.rawValue, options))
+    try checkErrno(unsafe clinux_mount(source, target, type, flags.rawValue, options))
   }
 
   /// Whether something is mounted at the path; false where the path does not exist.
@@ -42,7 +42,7 @@ public enum Mounts {
       // Otherwise, unmounting below a bind-mounted host directory would propagate to the host's
       // mounts.
       try mount("", at: path, [.makePrivate, .recursive])
-      _ = try checkErrno(unsafe clinux_unmount(path))
+      try checkErrno(unsafe clinux_unmount(path))
     }
   }
 

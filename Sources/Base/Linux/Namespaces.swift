@@ -36,7 +36,7 @@ public enum Namespaces {
       }
     }
     let original = try Files.open(kind.currentThreadPath, .read)
-    _ = try checkErrno(clinux_namespace_make(kind.flag))
+    try checkErrno(clinux_namespace_make(kind.flag))
     defer { restoreNamespace(to: original, kind) }
     try bindMountNamespace(kind.currentThreadPath, at: path)
   }
@@ -80,10 +80,10 @@ public enum Namespaces {
   }
 
   private static func enter(_ namespace: borrowing FileDescriptor, _ kind: Kind) throws(Errno) {
-    _ = try checkErrno(clinux_namespace_enter(namespace.rawValue, kind.flag))
+    try checkErrno(clinux_namespace_enter(namespace.rawValue, kind.flag))
   }
 
-  /// Must not fail, or the thread would do all its later work in the wrong namespace.
+  /// Traps on failure, because the thread would do all its later work in the wrong namespace.
   private static func restoreNamespace(to original: borrowing FileDescriptor, _ kind: Kind) {
     let outcome = clinux_namespace_enter(original.rawValue, kind.flag)
     precondition(outcome == 0, "a thread can return to its own namespace")

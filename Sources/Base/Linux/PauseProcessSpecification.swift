@@ -21,7 +21,7 @@ public struct PauseProcessSpecification: Sendable {
       if let path {
         opened.append(try Files.open(path, .read).releaseDescriptor())
       } else {
-        opened += [-1]
+        opened.append(-1)
       }
     }
     let pause = clinux_pause(

@@ -21,7 +21,7 @@ public struct PrivateRoot {
   /// Moves the process to a new mount namespace. `staging` is an empty directory.
   public init(staging: String) throws(Errno) {
     self.staging = staging
-    _ = try checkErrno(clinux_namespace_make(Self.mountNamespaceFlag))
+    try checkErrno(clinux_namespace_make(Self.mountNamespaceFlag))
     try Mounts.mount("", at: "/", [.makeSlave, .recursive])
     try mountTmpfs("")
     try Files.open(staging + Self.marker, [.read, .create]).close()
@@ -51,7 +51,7 @@ public struct PrivateRoot {
 
   public consuming func enter() throws(Errno) {
     // Safety: the call reads the path, and keeps no pointer.
-    _ = try checkErrno(unsafe clinux_replace_root(staging))
+    try checkErrno(unsafe clinux_replace_root(staging))
   }
 
   private func bindMount(_ path: String, _ flags: Mounts.Flags) throws(Errno) {

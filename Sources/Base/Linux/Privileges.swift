@@ -30,7 +30,7 @@ public enum Privileges {
     throws(Errno)
   {
     // Safety: the call reads the given number of groups, and keeps no pointer.
-    _ = try checkErrno(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
+    try checkErrno(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
   }
 
   /// Drops the capabilities that `switchUser` retained, in all threads. Does nothing if there are

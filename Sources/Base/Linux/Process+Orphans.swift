@@ -21,17 +21,13 @@ extension Process {
       // Without permission to inspect the process, the status always reads as 0.
       guard error == .notFound else { return nil }
     }
-    do throws(Errno) {
-      let line = try Files.read("/proc/\(pid)/stat").text
-      guard let found = ProcessStatus.parse(line), found.isZombie, found.startTicks == startTicks,
-        let fields = line.split(byte: ")").last?.split(whereSeparator: \.isWhitespace)
-      else { return nil }
-      // The status is field 52 of proc_pid_stat(5). Field 3 is the first after the command.
-      return fields.dropFirst(52 - 3).first.flatMap { Int32($0) }.map(ProcessExit.init(status:))
-    } catch {
-      // It was reaped meanwhile.
-      return nil
-    }
+    // The read fails if the process was reaped meanwhile.
+    guard let line = try? Files.read("/proc/\(pid)/stat").text,
+      let found = ProcessStatus.parse(line), found.isZombie, found.startTicks == startTicks,
+      let fields = line.split(byte: ")").last?.split(whereSeparator: \.isWhitespace)
+    else { return nil }
+    // The status is field 52 of proc_pid_stat(5). Field 3 is the first after the command.
+    return fields.dropFirst(52 - 3).first.flatMap { Int32($0) }.map(ProcessExit.init(status:))
   }
 }
 

@@ -18,13 +18,11 @@ extension ProcessDescriptor {
   /// Returns a duplicate of the socket on which the process listens for `address`, or nil if it has
   /// none. `pid` must be the process of this descriptor. Both processes then accept from one queue.
   /// Requires ptrace permission.
-  public func listeningSocket(
-    at address: SocketAddress, of pid: Int32
-  ) throws(Errno) -> Socket? {
+  public func listeningSocket(at address: SocketAddress, of pid: Int32) throws(Errno) -> Socket? {
     for name in try Files.list("/proc/\(pid)/fd") {
       guard let number = Int32(name) else { continue }
       let outcome = clinux_pidfd_copy_descriptor(rawValue, number)
-      // It was closed meanwhile.
+      // The descriptor was closed after the directory was listed.
       if -outcome == Errno.badDescriptor.rawValue { continue }
       let socket = Socket(owning: try checkErrno(outcome))
       guard clinux_is_listening(socket.rawValue) == 1 else { continue }

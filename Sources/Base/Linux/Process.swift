@@ -160,7 +160,7 @@ public struct Process: Sendable, Hashable {
 
   public func wait() throws(Errno) -> ProcessExit {
     var status: Int32 = 0
-    _ = try checkErrno(unsafe clinux_wait(pid, 1, &status))
+    try checkErrno(unsafe clinux_wait(pid, 1, &status))
     return ProcessExit(status: status)
   }
 
@@ -173,13 +173,13 @@ public struct Process: Sendable, Hashable {
   }
 
   public func signal(_ signal: Signal) throws(Errno) {
-    _ = try checkErrno(clinux_kill(pid, signal.number))
+    try checkErrno(clinux_kill(pid, signal.number))
   }
 
   /// Signals a process group, named by its leader's pid.
   public static func signalGroup(_ group: Int32, _ signal: Signal) throws(Errno) {
     precondition(group > 1, "a group is named by a pid above 1")
-    _ = try checkErrno(clinux_kill(-group, signal.number))
+    try checkErrno(clinux_kill(-group, signal.number))
   }
 
   /// Returns the path of a command's executable. Searches `path` unless the command contains a `/`.
@@ -207,7 +207,7 @@ public struct ProcessDescriptor: ~Copyable, Sendable {
   public var rawValue: Int32 { descriptor.rawValue }
 
   public func signal(_ signal: Signal) throws(Errno) {
-    _ = try checkErrno(clinux_pidfd_signal(descriptor.rawValue, signal.number))
+    try checkErrno(clinux_pidfd_signal(descriptor.rawValue, signal.number))
   }
 }
 

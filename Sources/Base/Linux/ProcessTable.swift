@@ -30,9 +30,7 @@ public struct ProcessStatus: Hashable, Sendable {
   public static func read(pid: Int32) throws(Errno) -> ProcessStatus? {
     do {
       return parse(try Files.read("/proc/\(pid)/stat").text)
-    } catch .notFound {
-      return nil
-    } catch .noProcess {
+    } catch .notFound, .noProcess {
       return nil
     }
   }

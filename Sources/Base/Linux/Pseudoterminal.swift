@@ -17,6 +17,6 @@ public enum Pseudoterminal {
   public static func resize(
     _ master: borrowing FileDescriptor, columns: UInt16, rows: UInt16
   ) throws(Errno) {
-    _ = try checkErrno(clinux_terminal_resize(master.rawValue, columns, rows))
+    try checkErrno(clinux_terminal_resize(master.rawValue, columns, rows))
   }
 }

@@ -31,7 +31,7 @@ public struct RawDirectoryEntry {
     var status = clinux_status()
     let outcome = unsafe clinux_status(directory, name, 0, &status)
     if outcome == -Errno.notFound.rawValue { return nil }
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
     return FileStatus(status)
   }
 
@@ -47,19 +47,19 @@ public struct RawDirectoryEntry {
   }
 
   public func makeDirectory() throws(Errno) {
-    _ = try checkErrno(unsafe clinux_mkdir(directory, name, 0o700))
+    try checkErrno(unsafe clinux_mkdir(directory, name, 0o700))
   }
 
   public func makeSymbolicLink(to target: Bytes) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_symlink(Self.nullTerminated(target), directory, name))
+    try checkErrno(unsafe clinux_symlink(Self.nullTerminated(target), directory, name))
   }
 
   public func makeHardLink(to existing: RawDirectoryEntry) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_hard_link(existing.path, path))
+    try checkErrno(unsafe clinux_hard_link(existing.path, path))
   }
 
   public func makeNode(_ kind: Files.NodeKind, major: UInt32 = 0, minor: UInt32 = 0) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_make_node(path, kind.rawValue, major, minor))
+    try checkErrno(unsafe clinux_make_node(path, kind.rawValue, major, minor))
   }
 
   /// Removes the file, or the directory and all its contents.
@@ -70,27 +70,27 @@ public struct RawDirectoryEntry {
       try DirectoryWalk.visit(opened.procPath + "/.") { entry throws(Errno) in try entry.remove() }
       try opened.close()
     }
-    _ = try checkErrno(unsafe clinux_unlink(directory, name, isDirectory ? 1 : 0))
+    try checkErrno(unsafe clinux_unlink(directory, name, isDirectory ? 1 : 0))
   }
 
   public func setOwner(user: UInt32, group: UInt32) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_set_owner(path, Int64(user), Int64(group)))
+    try checkErrno(unsafe clinux_set_owner(path, Int64(user), Int64(group)))
   }
 
   public func setMode(_ mode: UInt32) throws(Errno) {
-    _ = try checkErrno(unsafe clinux_chmod(directory, name, mode))
+    try checkErrno(unsafe clinux_chmod(directory, name, mode))
   }
 
   /// Sets an extended attribute; see xattr(7).
   public func setAttribute(_ attribute: Bytes, to value: Bytes) throws(Errno) {
     let attribute = Self.nullTerminated(attribute)
-    _ = try checkErrno(unsafe clinux_set_attribute(path, attribute, value.array, value.count))
+    try checkErrno(unsafe clinux_set_attribute(path, attribute, value.array, value.count))
   }
 
   /// Sets the access time and the modification time to a time since the Unix epoch.
   public func setTimes(_ time: Duration) throws(Errno) {
     let (seconds, attoseconds) = time.components
-    _ = try checkErrno(unsafe clinux_set_times(path, seconds, attoseconds / 1_000_000_000))
+    try checkErrno(unsafe clinux_set_times(path, seconds, attoseconds / 1_000_000_000))
   }
 
   /// A path for the calls that take no directory descriptor.

@@ -21,7 +21,7 @@ internal import CLinux
     // descriptor.
     let outcome = unsafe clinux_map_shared(descriptor.rawValue, count, &address)
     unsafe start = address
-    _ = try checkErrno(outcome)
+    try checkErrno(outcome)
   }
 
   /// Copies `bytes` to `offset`, where they must fit.

@@ -27,11 +27,10 @@ public struct Socket: ~Copyable {
       return try listen(at: address, isV6Only: true, bindsFreely: bindsFreely, backlog)
     }
     do {
-      return try listen(
-        at: SocketAddress(.anyV6, port: address.port), isV6Only: false, backlog)
+      return try listen(at: SocketAddress(.anyV6, port: address.port), isV6Only: false, backlog)
     } catch {
       // The kernel has no IPv6.
-      guard error == .addressFamilyUnsupported || error == .addressUnavailable else { throw error }
+      guard error == .familyUnsupported || error == .addressUnavailable else { throw error }
       return try listen(at: SocketAddress(.anyV4, port: address.port), isV6Only: true, backlog)
     }
   }
@@ -41,14 +40,14 @@ public struct Socket: ~Copyable {
   ) throws(Errno) -> Socket {
     let socket = try open(for: address)
     // Otherwise, a restarted server must wait for the TIME_WAIT of its old connections.
-    _ = try checkErrno(clinux_reuse_address(socket.rawValue))
-    if bindsFreely { _ = try checkErrno(clinux_free_bind(socket.rawValue)) }
+    try checkErrno(clinux_reuse_address(socket.rawValue))
+    if bindsFreely { try checkErrno(clinux_free_bind(socket.rawValue)) }
     if case .v6 = address.host {
-      _ = try checkErrno(clinux_v6_only(socket.rawValue, isV6Only ? 1 : 0))
+      try checkErrno(clinux_v6_only(socket.rawValue, isV6Only ? 1 : 0))
     }
     var system = address.system
-    _ = try checkErrno(unsafe clinux_bind(socket.rawValue, &system))
-    _ = try checkErrno(clinux_listen(socket.rawValue, backlog))
+    try checkErrno(unsafe clinux_bind(socket.rawValue, &system))
+    try checkErrno(clinux_listen(socket.rawValue, backlog))
     return socket
   }
 
@@ -56,10 +55,10 @@ public struct Socket: ~Copyable {
   /// the result.
   public static func connect(to address: SocketAddress) throws(Errno) -> Socket {
     let socket = try open(for: address)
-    _ = try checkErrno(clinux_no_delay(socket.rawValue))
+    try checkErrno(clinux_no_delay(socket.rawValue))
     var system = address.system
     let outcome = unsafe clinux_connect(socket.rawValue, &system)
-    if -outcome != Errno.inProgress.rawValue { _ = try checkErrno(outcome) }
+    if -outcome != Errno.inProgress.rawValue { try checkErrno(outcome) }
     return socket
   }
 
@@ -69,45 +68,45 @@ public struct Socket: ~Copyable {
     if -outcome == Errno.wouldBlock.rawValue { return nil }
     let socket = Socket(owning: try checkErrno(outcome))
     // A Unix socket has no address family that `peer` can hold, and no TCP_NODELAY option.
-    if peer.family != 0 { _ = try checkErrno(clinux_no_delay(socket.rawValue)) }
+    if peer.family != 0 { try checkErrno(clinux_no_delay(socket.rawValue)) }
     return AcceptedSocket(socket: socket, peer: SocketAddress(peer))
   }
 
   public func localAddress() throws(Errno) -> SocketAddress {
     var system = clinux_address()
-    _ = try checkErrno(unsafe clinux_local_address(rawValue, &system))
+    try checkErrno(unsafe clinux_local_address(rawValue, &system))
     return SocketAddress(system)
   }
 
   public func peerAddress() throws(Errno) -> SocketAddress {
     var system = clinux_address()
-    _ = try checkErrno(unsafe clinux_peer_address(rawValue, &system))
+    try checkErrno(unsafe clinux_peer_address(rawValue, &system))
     return SocketAddress(system)
   }
 
   /// Throws and clears the socket's pending error (SO_ERROR), if any.
   public func throwPendingError() throws(Errno) {
-    _ = try checkErrno(clinux_socket_error(rawValue))
+    try checkErrno(clinux_socket_error(rawValue))
   }
 
   /// Enables TCP keep-alive probes, which detect an unreachable peer.
   public func setKeepAlive(
     idleSeconds: Int32, intervalSeconds: Int32, probes: Int32
   ) throws(Errno) {
-    _ = try checkErrno(clinux_keep_alive(rawValue, idleSeconds, intervalSeconds, probes))
+    try checkErrno(clinux_keep_alive(rawValue, idleSeconds, intervalSeconds, probes))
   }
 
   /// Returns the amount of output that the peer has not yet acknowledged.
   public func outputQueueSize() throws(Errno) -> OutputQueueSize {
     var unacknowledged: Int32 = 0
     var unsent: Int32 = 0
-    _ = try checkErrno(unsafe clinux_output_queue(rawValue, &unacknowledged, &unsent))
+    try checkErrno(unsafe clinux_output_queue(rawValue, &unacknowledged, &unsent))
     return OutputQueueSize(unacknowledged: Int(unacknowledged), unsent: Int(unsent))
   }
 
   /// Sends FIN. The peer sees the end of the stream after the data already written.
   public func shutdownWrite() throws(Errno) {
-    _ = try checkErrno(clinux_shutdown_write(rawValue))
+    try checkErrno(clinux_shutdown_write(rawValue))
   }
 
   /// Returns the number of bytes sent, or nil if the kernel's buffer is full.
@@ -128,10 +127,7 @@ public struct Socket: ~Copyable {
   }
 
   private static func open(for address: SocketAddress) throws(Errno) -> Socket {
-    switch address.host {
-    case .v4: Socket(owning: try checkErrno(clinux_socket(4)))
-    case .v6: Socket(owning: try checkErrno(clinux_socket(6)))
-    }
+    Socket(owning: try checkErrno(clinux_socket(address.host.isV4 ? 4 : 6)))
   }
 }
 

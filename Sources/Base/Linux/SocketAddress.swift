@@ -16,12 +16,10 @@ public enum SocketHost: Hashable, Sendable {
   /// Parses `192.0.2.1`, `2001:db8::1` or `::ffff:192.0.2.1` (RFC 4291 section 2.2), without
   /// brackets or a zone. Returns nil for other text.
   public init?(_ text: String) {
-    if let address = IPv4Address(canonical: text) {
-      self = .v4(address.bits)
-      return
-    }
-    guard let address = IPv6Address(text) else { return nil }
-    self = .v6(high: address.high, low: address.low)
+    let address =
+      IPv4Address(canonical: text).map(IPAddress.v4) ?? IPv6Address(text).map { .v6($0) }
+    guard let address else { return nil }
+    self.init(address)
   }
 
   public init(_ address: IPAddress) {
@@ -126,18 +124,14 @@ public enum ResolveError: Error, Hashable, Sendable {
 public enum HostNameResolver {
   /// Returns the addresses of a host name in the order to try. Literals and `localhost` resolve
   /// immediately (RFC 6761 section 6.3). Other names block on the system's resolver.
-  public static func resolve(
-    _ host: String, port: UInt16
-  ) throws(ResolveError) -> [SocketAddress] {
+  public static func resolve(_ host: String, port: UInt16) throws(ResolveError) -> [SocketAddress] {
     if let address = SocketHost(host) { return [SocketAddress(address, port: port)] }
     if host == "localhost" {
       return [SocketAddress(.loopbackV4, port: port), SocketAddress(.loopbackV6, port: port)]
     }
     var addresses = [clinux_address](repeating: clinux_address(), count: 16)
     // Safety: the call writes at most 16 addresses.
-    let outcome = unsafe addresses.withUnsafeMutableBufferPointer {
-      unsafe clinux_resolve(host, $0.baseAddress, 16)
-    }
+    let outcome = unsafe clinux_resolve(host, &addresses, 16)
     if outcome <= -10000 {
       let reason = unsafe String(cString: clinux_resolve_message(-outcome - 10000))
       throw .failed(host: host, reason: reason)

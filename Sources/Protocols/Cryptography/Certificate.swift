@@ -33,9 +33,7 @@ public struct CertificateIdentity: Hashable, Sendable {
 
   /// Generates a P-256 key. Its handshakes are cheaper than with RSA, and all clients support it.
   public static func generate() throws(CryptoError) -> PrivateKey {
-    guard let pointer = unsafe copenssl_make_p256_key() else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard let pointer = unsafe copenssl_make_p256_key() else { throw .popOpenSSL() }
     return unsafe PrivateKey(owning: pointer)
   }
 
@@ -46,8 +44,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     guard let pointer = unsafe copenssl_read_key(memory.pointer, &isEncrypted) else {
       let reason = popOpenSSLError()
       if isEncrypted != 0 { throw .encryptedKey(path: path) }
-      throw path.isEmpty
-        ? .notPEM(reason: reason) : .file(path: path, .privateKey, reason: reason)
+      throw path.isEmpty ? .notPEM(reason: reason) : .file(path: path, .privateKey, reason: reason)
     }
     unsafe self.init(owning: pointer)
   }
@@ -55,9 +52,8 @@ public struct CertificateIdentity: Hashable, Sendable {
   /// Returns the key as unencrypted PKCS #8.
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
-    let written = unsafe PEM_write_bio_PKCS8PrivateKey(
-      memory.pointer, pointer, nil, nil, 0, nil, nil)
-    guard written == 1 else { throw .library(reason: popOpenSSLError()) }
+    guard unsafe PEM_write_bio_PKCS8PrivateKey(memory.pointer, pointer, nil, nil, 0, nil, nil) == 1
+    else { throw .popOpenSSL() }
     return memory.contents
   }
 }
@@ -101,9 +97,7 @@ public struct CertificateIdentity: Hashable, Sendable {
 
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
-    guard unsafe PEM_write_bio_X509(memory.pointer, pointer) == 1 else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard unsafe PEM_write_bio_X509(memory.pointer, pointer) == 1 else { throw .popOpenSSL() }
     return memory.contents
   }
 
@@ -115,8 +109,8 @@ public struct CertificateIdentity: Hashable, Sendable {
     WallTime(milliseconds: unsafe copenssl_seconds(X509_get0_notAfter(pointer)) * 1000)
   }
 
-  /// The subject's identity. Nil if it has no CN, or if a value contains a NUL byte, which only
-  /// serves spoofing.
+  /// The subject's identity. Nil if it has no CN, or if a value contains a NUL byte, which could be
+  /// used to spoof another name.
   public var identity: CertificateIdentity? {
     guard let commonName = subjectValues(NID_commonName)?.last,
       let organizations = subjectValues(NID_organizationName)
@@ -164,9 +158,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   let pointer: OpaquePointer
 
   init() throws(CryptoError) {
-    guard let pointer = unsafe BIO_new(BIO_s_mem()) else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard let pointer = unsafe BIO_new(BIO_s_mem()) else { throw .popOpenSSL() }
     unsafe self.pointer = pointer
   }
 
@@ -176,7 +168,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     let written = unsafe bytes.withUnsafeBytes {
       unsafe BIO_write(pointer, $0.baseAddress, Int32(clamping: $0.count))
     }
-    guard written == bytes.count else { throw .library(reason: popOpenSSLError()) }
+    guard written == bytes.count else { throw .popOpenSSL() }
   }
 
   deinit {

@@ -109,18 +109,16 @@ public struct CertificateAuthority: Sendable {
   ) throws(CryptoError) -> Certificate {
     // Safety: the certificate owns the pointer that OpenSSL returned, and every call below borrows
     // it.
-    guard let pointer = unsafe X509_new() else { throw .library(reason: popOpenSSLError()) }
+    guard let pointer = unsafe X509_new() else { throw .popOpenSSL() }
     let certificate = unsafe Certificate(owning: pointer)
     // X.509 version 3 is written as 2 (RFC 5280 section 4.1.2.1).
     guard unsafe X509_set_version(pointer, 2) == 1,
       unsafe X509_set_pubkey(pointer, key) == 1,
       unsafe copenssl_set_validity(
         pointer, profile.notBefore.milliseconds / 1000, profile.notAfter.milliseconds / 1000) == 1
-    else { throw .library(reason: popOpenSSLError()) }
+    else { throw .popOpenSSL() }
     try setSerialNumber(certificate)
-    guard let subject = unsafe X509_get_subject_name(pointer) else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard let subject = unsafe X509_get_subject_name(pointer) else { throw .popOpenSSL() }
     for organization in profile.organizations {
       try unsafe addNameEntry(subject, "O", organization)
     }
@@ -128,14 +126,14 @@ public struct CertificateAuthority: Sendable {
     return certificate
   }
 
-  /// 128 random bits, positive (RFC 5280 section 4.1.2.2).
+  /// Sets a positive, random 127-bit serial number (RFC 5280 section 4.1.2.2).
   static func setSerialNumber(_ certificate: Certificate) throws(CryptoError) {
-    guard let number = unsafe BN_new() else { throw .library(reason: popOpenSSLError()) }
+    guard let number = unsafe BN_new() else { throw .popOpenSSL() }
     defer { unsafe BN_free(number) }
     // The top bit is set, so that the number is never zero.
     guard unsafe BN_rand(number, 127, 0, 0) == 1,
       unsafe BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate.pointer)) != nil
-    else { throw .library(reason: popOpenSSLError()) }
+    else { throw .popOpenSSL() }
   }
 
   private static func addNameEntry(
@@ -153,7 +151,7 @@ public struct CertificateAuthority: Sendable {
 
   static func setIssuer(_ leaf: Certificate, _ issuer: Certificate) throws(CryptoError) {
     guard unsafe X509_set_issuer_name(leaf.pointer, X509_get_subject_name(issuer.pointer)) == 1
-    else { throw .library(reason: popOpenSSLError()) }
+    else { throw .popOpenSSL() }
   }
 
   static func addExtension(
@@ -165,9 +163,7 @@ public struct CertificateAuthority: Sendable {
   }
 
   static func sign(_ leaf: Certificate, with key: PrivateKey) throws(CryptoError) {
-    guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else { throw .popOpenSSL() }
   }
 }
 
@@ -187,11 +183,7 @@ extension CertificateProfile {
   fileprivate func subjectAltNameText() throws(CryptoError) -> String {
     let names = hostNames.map { "DNS:" + $0 } + addresses.map { "IP:" + $0 }
     for name in names {
-      let isClean = name.utf8.allSatisfy { byte in
-        (48...58).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
-          || [42, 45, 46, 95].contains(byte)
-      }
-      guard isClean else {
+      guard name.utf8.allSatisfy({ $0.isLetterOrDigit || ":*-._".utf8.contains($0) }) else {
         throw .invalidProfile(reason: "\(name) is not a valid host name or IP address")
       }
     }

@@ -41,9 +41,7 @@ func popOpenSSLError() -> String {
   guard code != 0 else { return "unknown error" }
   var buffer = [CChar](repeating: 0, count: 256)
   // Safety: the call writes at most 256 bytes, including the NUL terminator.
-  unsafe buffer.withUnsafeMutableBufferPointer { pointer in
-    unsafe ERR_error_string_n(code, pointer.baseAddress, pointer.count)
-  }
+  unsafe ERR_error_string_n(code, &buffer, 256)
   let end = buffer.firstIndex(of: 0) ?? buffer.count
   let text = String(decoding: buffer[..<end].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
   // The text has the form `error:0A000086:SSL routines::certificate verify failed`.
@@ -52,6 +50,9 @@ func popOpenSSLError() -> String {
 }
 
 extension CryptoError: CustomStringConvertible {
+  /// Returns a `.library` error with the reason from OpenSSL's error queue, and clears the queue.
+  static func popOpenSSL() -> CryptoError { .library(reason: popOpenSSLError()) }
+
   public static func encryptedKeyReason(_ path: String) -> String {
     "the key is encrypted, which is not supported; decrypt it with: openssl pkey -in "
       + "\(path.isEmpty ? "FILE" : path) -out NEW_FILE"

@@ -20,7 +20,7 @@ public struct DenyList: Hashable, Sendable {
 
   /// Returns the path of the list that belongs to a file of CA certificates.
   public static func path(forTrustedFile file: String) -> String {
-    (file.removingSuffix(".crt").map { String($0) } ?? file) + ".denied.json"
+    (file.removingSuffix(".crt") ?? file) + ".denied.json"
   }
 
   public var encoded: Bytes {

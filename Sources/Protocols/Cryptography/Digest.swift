@@ -47,14 +47,12 @@ public enum DigestAlgorithm: Sendable {
     precondition(updated == 1, "a digest in progress takes bytes")
   }
 
-  /// The digest cannot be used afterwards.
+  /// Returns the hash. This object cannot be used afterwards.
   public func finish() -> Bytes {
     var output = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
     var count: UInt32 = 0
     // Safety: the buffer holds EVP_MAX_MD_SIZE bytes.
-    let finished = unsafe output.withUnsafeMutableBufferPointer {
-      unsafe EVP_DigestFinal_ex(context, $0.baseAddress, &count)
-    }
+    let finished = unsafe EVP_DigestFinal_ex(context, &output, &count)
     precondition(finished == 1, "a digest is finished once")
     return Bytes(Array(output[..<Int(count)]))
   }
@@ -71,9 +69,7 @@ public enum SecureRandom {
   public static func bytes(_ count: Int) -> Bytes {
     var output = [UInt8](repeating: 0, count: count)
     // Safety: the call fills `count` bytes.
-    let filled = unsafe output.withUnsafeMutableBufferPointer {
-      unsafe RAND_bytes($0.baseAddress, Int32($0.count))
-    }
+    let filled = unsafe RAND_bytes(&output, Int32(count))
     precondition(filled == 1, "the system has no randomness")
     return Bytes(output)
   }

@@ -34,12 +34,10 @@ public struct JSONWebKey: Sendable {
     return keys.contains { JSONWebKey($0)?.hasSigned(parts) == true } ? parts.claims : nil
   }
 
-  private static func parseJSON(_ text: Bytes) -> JSONValue? {
-    try? JSONValue(parsing: text)
-  }
-
   private init?(_ text: Bytes) {
-    guard let jwk = Self.parseJSON(text), jwk["use"]?.string ?? "sig" == "sig" else { return nil }
+    guard let jwk = try? JSONValue(parsing: text), jwk["use"]?.string ?? "sig" == "sig" else {
+      return nil
+    }
     func base64URLMember(_ name: String) -> [UInt8] {
       jwk[name]?.string.flatMap(Base64.decodeURL)?.array ?? []
     }
@@ -47,9 +45,7 @@ public struct JSONWebKey: Sendable {
     if jwk["kty"] == "RSA" {
       let modulus = Array(base64URLMember("n").drop { $0 == 0 })
       guard Self.modulusBytes.contains(modulus.count), (1...8).contains(base64URLMember("e").count)
-      else {
-        return nil
-      }
+      else { return nil }
       kind = DER.objectIdentifier(Self.rsaIdentifier) + DER.null
       bits = DER.sequence(DER.integer(modulus) + DER.integer(base64URLMember("e")))
       usable = Self.algorithms.filter { !$0.hasPrefix("ES") }
@@ -62,11 +58,9 @@ public struct JSONWebKey: Sendable {
       usable = [curve.algorithm]
     }
     algorithms = usable.filter { $0 == jwk["alg"]?.string ?? $0 }
-    do throws(CryptoError) {
-      key = try PublicKey(der: Bytes(DER.sequence(DER.sequence(kind) + DER.bitString(bits))))
-    } catch {
-      return nil
-    }
+    let der = DER.sequence(DER.sequence(kind) + DER.bitString(bits))
+    guard let key = try? PublicKey(der: Bytes(der)) else { return nil }
+    self.key = key
   }
 
   private func hasSigned(_ token: UnverifiedToken) -> Bool {
@@ -89,7 +83,7 @@ enum DER {
     return element(0x02, (digits.first ?? 0x80 >= 0x80 ? [0] : []) + digits)
   }
 
-  /// The content must be shorter than 64 KiB.
+  /// Encodes a tag, a length and the content, which must be shorter than 64 KiB.
   static func element(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
     let (high, low) = (UInt8(content.count >> 8), UInt8(content.count & 0xFF))
     let length: [UInt8] = high > 0 ? [0x82, high, low] : low >= 0x80 ? [0x81, low] : [low]

@@ -35,8 +35,7 @@ internal import COpenSSL
     } catch .encryptedKey(let path) {
       throw .encryptedKey(path: path)
     } catch {
-      throw path.isEmpty
-        ? .notPEM(reason: reason) : .file(path: path, .publicKey, reason: reason)
+      throw path.isEmpty ? .notPEM(reason: reason) : .file(path: path, .publicKey, reason: reason)
     }
     try self.init(of: key)
   }
@@ -53,7 +52,7 @@ internal import COpenSSL
       var start = buffer.baseAddress
       return unsafe d2i_PUBKEY(nil, &start, buffer.count)
     }
-    guard let pointer = unsafe pointer else { throw .library(reason: popOpenSSLError()) }
+    guard let pointer = unsafe pointer else { throw .popOpenSSL() }
     unsafe self.init(owning: pointer)
   }
 
@@ -64,9 +63,7 @@ internal import COpenSSL
 
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
-    guard unsafe PEM_write_bio_PUBKEY(memory.pointer, pointer) == 1 else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard unsafe PEM_write_bio_PUBKEY(memory.pointer, pointer) == 1 else { throw .popOpenSSL() }
     return memory.contents
   }
 
@@ -75,7 +72,7 @@ internal import COpenSSL
   private static func subjectPublicKeyInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {
     var start: UnsafeMutablePointer<UInt8>?
     let count = unsafe i2d_PUBKEY(pointer, &start)
-    guard count > 0, let start = unsafe start else { throw .library(reason: popOpenSSLError()) }
+    guard count > 0, let start = unsafe start else { throw .popOpenSSL() }
     defer { unsafe copenssl_free(start) }
     // Safety: OpenSSL returns the number of bytes that it allocated; they are copied immediately.
     return unsafe Bytes(Array(UnsafeBufferPointer(start: start, count: Int(count))))

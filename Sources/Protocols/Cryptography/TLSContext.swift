@@ -228,9 +228,7 @@ public final class TLSContext: Sendable {
       case .client: unsafe TLS_client_method()
       case .server: unsafe TLS_server_method()
       }
-    guard let pointer = unsafe SSL_CTX_new(method) else {
-      throw .library(reason: popOpenSSLError())
-    }
+    guard let pointer = unsafe SSL_CTX_new(method) else { throw .popOpenSSL() }
     unsafe self.pointer = pointer
     unsafe protocols =
       settings.role == .server ? ContextHandle.allocateProtocolList(settings.protocols) : nil
@@ -319,13 +317,13 @@ public final class TLSContext: Sendable {
       } else {
         unsafe SSL_CTX_set_default_verify_paths(pointer)
       }
-    guard status == 1 else { throw .library(reason: popOpenSSLError()) }
+    guard status == 1 else { throw .popOpenSSL() }
   }
 
   private func trust(pem: Bytes) throws(CryptoError) {
     for caCertificate in try Certificate.parseAll(inPEM: pem) {
       guard unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(pointer), caCertificate.pointer) == 1
-      else { throw .library(reason: popOpenSSLError()) }
+      else { throw .popOpenSSL() }
     }
   }
 

@@ -39,12 +39,8 @@ internal import COpenSSL
     static let retainedBytes = 8 << 10
   }
 
-  init(
-    _ context: ContextHandle, _ settings: TLSSettings, serverName: String?
-  ) throws(CryptoError) {
-    guard let ssl = unsafe SSL_new(context.pointer) else {
-      throw .library(reason: popOpenSSLError())
-    }
+  init(_ context: ContextHandle, _ settings: TLSSettings, serverName: String?) throws(CryptoError) {
+    guard let ssl = unsafe SSL_new(context.pointer) else { throw .popOpenSSL() }
     guard let incoming = unsafe BIO_new(BIO_s_mem()), let outgoing = unsafe BIO_new(BIO_s_mem())
     else { preconditionFailure("out of memory for a TLS session") }
     unsafe SSL_set_bio(ssl, incoming, outgoing)
@@ -67,13 +63,11 @@ internal import COpenSSL
     unsafe SSL_free(ssl)
   }
 
-  private func prepareClient(
-    _ settings: TLSSettings, serverName: String?
-  ) throws(CryptoError) {
+  private func prepareClient(_ settings: TLSSettings, serverName: String?) throws(CryptoError) {
     let list = TLSSession.protocolList(settings.protocols)
     // Returns 0 on success, unlike related OpenSSL functions.
     if !list.isEmpty, unsafe SSL_set_alpn_protos(ssl, list, UInt32(list.count)) != 0 {
-      throw .library(reason: popOpenSSLError())
+      throw .popOpenSSL()
     }
     guard let serverName else { return }
     guard !serverName.isEmpty, !serverName.utf8.contains(0) else {
@@ -255,11 +249,7 @@ internal import COpenSSL
 
   public func write(_ plaintext: Bytes) throws(TLSError) {
     let outcome: Result<Void, TLSError> = unsafe plaintext.withUnsafeBytes { bytes in
-      do throws(TLSError) {
-        return .success(try unsafe write(bytes))
-      } catch {
-        return .failure(error)
-      }
+      Result { () throws(TLSError) in try unsafe write(bytes) }
     }
     try outcome.get()
   }

@@ -63,8 +63,8 @@ public struct TokenVerifier: Sendable {
     let parts = token.split(byte: ".", omittingEmptySubsequences: false)
     guard parts.count == 3, let head = Base64.decodeURL(String(parts[0])),
       let claims = Base64.decodeURL(String(parts[1])),
-      let signature = Base64.decodeURL(String(parts[2])), let header = Self.parseObject(head),
-      header["crit"] == nil, header["b64"] == nil
+      let signature = Base64.decodeURL(String(parts[2])),
+      let header = try? JSONValue(parsing: head).object, header["crit"] == nil, header["b64"] == nil
     else { throw .malformed }
     let algorithm = header["alg"]?.string ?? ""
     guard algorithm == "ES256" else { throw .unsupportedAlgorithm(algorithm) }
@@ -76,10 +76,6 @@ public struct TokenVerifier: Sendable {
       throw .badSignature
     }
     return claims
-  }
-
-  private static func parseObject(_ bytes: Bytes) -> JSONObject? {
-    try? JSONValue(parsing: bytes).object
   }
 
   /// Returns the keys as a JWK Set for external verifiers (RFC 7517 section 5).
@@ -113,10 +109,7 @@ private enum ES256 {
   static func publicPointCoordinates(of key: PublicKey) throws(CryptoError) -> Bytes {
     var output = [UInt8](repeating: 0, count: count)
     // Safety: OpenSSL writes 64 bytes during the call.
-    let found = unsafe output.withUnsafeMutableBufferPointer { target in
-      unsafe copenssl_p256_point(key.pointer, target.baseAddress)
-    }
-    guard found == 1 else { throw .library(reason: popOpenSSLError()) }
+    guard unsafe copenssl_p256_point(key.pointer, &output) == 1 else { throw .popOpenSSL() }
     return Bytes(output)
   }
 
@@ -124,23 +117,17 @@ private enum ES256 {
     var output = [UInt8](repeating: 0, count: count)
     // Safety: OpenSSL reads the borrowed bytes and writes 64 bytes during the call.
     let signed = unsafe bytes.withUnsafeBytes { input in
-      unsafe output.withUnsafeMutableBufferPointer { target in
-        unsafe copenssl_sign_es256(key.pointer, input.baseAddress, input.count, target.baseAddress)
-      }
+      unsafe copenssl_sign_es256(key.pointer, input.baseAddress, input.count, &output)
     }
-    guard signed == 1 else { throw .library(reason: popOpenSSLError()) }
+    guard signed == 1 else { throw .popOpenSSL() }
     return Bytes(output)
   }
 
   static func isValid(_ signature: Bytes, of bytes: Bytes, by key: PublicKey) -> Bool {
     guard signature.count == count else { return false }
-    let parts = signature.array
     // Safety: OpenSSL reads the borrowed input and the 64 signature bytes during the call.
     let isValid = unsafe bytes.withUnsafeBytes { input in
-      unsafe parts.withUnsafeBufferPointer { parts in
-        unsafe copenssl_check_es256(
-          key.pointer, input.baseAddress, input.count, parts.baseAddress) == 1
-      }
+      unsafe copenssl_check_es256(key.pointer, input.baseAddress, input.count, signature.array) == 1
     }
     // An invalid signature leaves an error in the thread's OpenSSL error queue.
     if !isValid { ERR_clear_error() }

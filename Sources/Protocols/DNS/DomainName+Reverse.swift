@@ -15,9 +15,7 @@ extension DomainName {
 
   private func reverseLookupRange(
     of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int
-  )
-    -> IPRange?
-  {
+  ) -> IPRange? {
     guard let labels = relativeName(in: domain)?.labels else { return nil }
     let length = labels.count * labelBits
     guard length <= family.addressBits else { return nil }

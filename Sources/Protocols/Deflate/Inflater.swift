@@ -9,7 +9,7 @@ public struct Inflater: Sendable {
   private let framing: DeflateFraming
   private var state = State.header
   private var input = DeflateBitReader()
-  /// Earlier output that matches may reference, followed by the output of the current step.
+  /// Earlier output that matches may reference, followed by the output that is being decoded.
   private var window: [UInt8] = []
   private var checksum: StreamChecksum
   private var isLastBlock = false
@@ -60,7 +60,7 @@ public struct Inflater: Sendable {
     var output: [UInt8] = []
     do throws(InflateError) {
       while !isAtEnd || input.remainingBytes > 0 {
-        try step(into: &output, outputLimit: bytesMax - output.count)
+        try decodeNext(into: &output, outputLimit: bytesMax - output.count)
         input.commitPosition()
       }
     } catch .truncated where input.uncommittedBytes <= Self.bufferedBytesMax {
@@ -73,7 +73,9 @@ public struct Inflater: Sendable {
     return Bytes(output)
   }
 
-  private mutating func step(into output: inout [UInt8], outputLimit: Int) throws(InflateError) {
+  private mutating func decodeNext(into output: inout [UInt8], outputLimit: Int)
+    throws(InflateError)
+  {
     let start = window.count
     switch state {
     case .header:

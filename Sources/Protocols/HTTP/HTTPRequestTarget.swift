@@ -11,13 +11,9 @@ public struct HTTPRequestTarget: Hashable, Sendable {
 
   /// Returns nil if `text` is not a valid target for `method`. The server should respond with 400.
   public init?(_ text: Bytes, method: Bytes) {
-    if text.count > 0 && text[0] == Self.slash || method == "CONNECT" {
-      path = text
-      authority = nil
-      return
-    }
-    if text == Self.asterisk {
-      guard method == Self.options else { return nil }
+    if text.count > 0 && text[0] == Self.slash || method == "CONNECT"
+      || text == Self.asterisk && method == Self.options
+    {
       path = text
       authority = nil
       return
@@ -40,10 +36,7 @@ public struct HTTPRequestTarget: Hashable, Sendable {
     } else if target[0] == Self.slash {
       path = target
     } else {
-      var rootedPath = ByteBuffer(capacity: target.count + 1)
-      rootedPath.write(Self.slash)
-      rootedPath.write(target)
-      path = rootedPath.take()
+      path = Bytes(joining: [Self.root, target])
     }
   }
 
@@ -57,15 +50,7 @@ public struct HTTPRequestTarget: Hashable, Sendable {
     guard let colon = text.firstOffset(where: { $0 == UInt8(ascii: ":") }), colon > 0,
       colon + 2 < text.count, text[colon + 1] == slash, text[colon + 2] == slash
     else { return nil }
-    for offset in 0..<colon {
-      switch text[offset] {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"): continue
-      case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "+"), UInt8(ascii: "-"),
-        UInt8(ascii: "."):
-        if offset == 0 { return nil }
-      default: return nil
-      }
-    }
-    return colon + 3
+    let invalid = text.prefix(colon).firstOffset { !$0.isLetterOrDigit && !"+-.".utf8.contains($0) }
+    return text[0].isLetter && invalid == nil ? colon + 3 : nil
   }
 }

@@ -54,8 +54,7 @@ public struct HeaderFields: Hashable, Sendable {
 
   /// Whether any field name starts with `prefix`, which must be lower case.
   public func hasName(startingWith prefix: Bytes) -> Bool {
-    for field in fields where field.name.hasPrefix(prefix) { return true }
-    return false
+    fields.contains { $0.name.hasPrefix(prefix) }
   }
 
   /// The size as defined for SETTINGS_MAX_HEADER_LIST_SIZE (RFC 9113 §6.5.2), with 32 bytes of

@@ -17,12 +17,13 @@ public enum PercentEncoding {
 
   /// Returns nil if the bytes are not valid percent-encoded UTF-8.
   public static func decoded(_ bytes: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
-    var position = bytes.startIndex
-    while position < bytes.endIndex, needsNoDecoding(bytes[position], plusIsSpace) { position += 1 }
-    if position == bytes.endIndex { return String(decoding: bytes, as: UTF8.self) }
+    let isPlain = bytes.allSatisfy {
+      $0 != UInt8(ascii: "%") && $0 < 0x80 && !(plusIsSpace && $0 == UInt8(ascii: "+"))
+    }
+    if isPlain { return String(decoding: bytes, as: UTF8.self) }
     var decoded: [UInt8] = []
     decoded.reserveCapacity(bytes.count)
-    position = bytes.startIndex
+    var position = bytes.startIndex
     while position < bytes.endIndex {
       switch bytes[position] {
       case UInt8(ascii: "%"):
@@ -42,7 +43,4 @@ public enum PercentEncoding {
     return String(validating: decoded, as: UTF8.self)
   }
 
-  private static func needsNoDecoding(_ byte: UInt8, _ plusIsSpace: Bool) -> Bool {
-    byte != UInt8(ascii: "%") && byte < 0x80 && !(plusIsSpace && byte == UInt8(ascii: "+"))
-  }
 }

@@ -39,19 +39,14 @@ public struct URL: Hashable, Sendable {
     self.scheme = scheme.lowercased()
     (host, port) = try Self.splitAuthority(authority)
     let target = rest[end...].prefix { $0 != "#" }
-    if let mark = target.firstIndex(of: "?") {
-      path = String(target[..<mark])
-      query = String(target[target.index(after: mark)...])
-    } else {
-      path = String(target)
-      query = nil
-    }
+    let parts = target.split(atFirst: "?")
+    path = String(parts?.before ?? target)
+    query = parts.map { String($0.after) }
   }
 
   /// The port, or the scheme's default: 80 for http, 443 for https, and nil for other schemes.
   public var effectivePort: UInt16? {
-    if let port { return port }
-    return scheme == "http" ? 80 : scheme == "https" ? 443 : nil
+    port ?? (scheme == "http" ? 80 : scheme == "https" ? 443 : nil)
   }
 
   /// The host and port, as used in `:authority` and `Host`.
@@ -89,9 +84,9 @@ public struct URL: Hashable, Sendable {
       let afterHost = authority[authority.index(after: close)...]
       guard afterHost.isEmpty || afterHost.first == ":" else { throw .badHost }
       port = afterHost.isEmpty ? nil : afterHost.dropFirst()
-    } else if let colon = authority.firstIndex(of: ":") {
-      host = authority[..<colon]
-      port = authority[authority.index(after: colon)...]
+    } else if let parts = authority.split(atFirst: ":") {
+      host = parts.before
+      port = parts.after
     }
     guard !host.isEmpty else { throw .missingHost }
     guard authority.first == "[" || !host.contains(where: { "[]<>\"\\^`{|}".contains($0) }) else {

@@ -32,23 +32,17 @@ public struct JSONPatch: Hashable, Sendable {
   public init(_ document: JSONValue) throws(JSONPatchError) {
     guard let elements = document.array else { throw .notAnArray }
     guard elements.count <= Self.operationsMax else { throw .tooManyOperations(elements.count) }
-    var operations: [Operation] = []
-    for (index, element) in elements.enumerated() {
-      operations.append(try Operation(element, index: index))
+    operations = try elements.enumerated().map { index, element throws(JSONPatchError) in
+      try Operation(element, index: index)
     }
-    self.operations = operations
   }
 
-  /// `target` is unchanged if an operation fails.
+  /// Returns `target` with all operations applied, or throws the first failure.
   public func apply(to target: JSONValue) throws(JSONPatchError) -> JSONValue {
     var result = target
     var budget = PatchBudget(keepsOrder: operations.count <= Self.orderedOperationsMax)
     for (index, operation) in operations.enumerated() {
-      do {
-        try operation.apply(to: &result, &budget)
-      } catch {
-        throw .failed(index: index, error)
-      }
+      do { try operation.apply(to: &result, &budget) } catch { throw .failed(index: index, error) }
     }
     return result
   }

@@ -12,16 +12,10 @@ public struct JSONPointer: Hashable, Sendable {
   /// Returns nil if the text does not start with a slash, or has a `~` that is not followed by 0 or
   /// 1.
   public init?(_ text: String) {
-    guard !text.isEmpty else {
-      tokens = []
-      return
-    }
-    guard text.utf8.first == UInt8(ascii: "/") else { return nil }
+    guard text.isEmpty || text.hasPrefix(bytes: "/") else { return nil }
     var tokens: [String] = []
-    for part in text.utf8.dropFirst().split(
-      separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-    {
-      guard let token = Self.unescaped(part) else { return nil }
+    for part in text.split(byte: "/", omittingEmptySubsequences: false).dropFirst() {
+      guard let token = Self.unescaped(part.utf8) else { return nil }
       tokens.append(token)
     }
     self.tokens = tokens

@@ -11,10 +11,7 @@ public enum JSONStyle: Hashable, Sendable {
 extension JSONValue {
   /// Writes the value as UTF-8 JSON text, escaping only what RFC 8259 section 7 requires.
   public func write(into buffer: inout ByteBuffer, style: JSONStyle = .compact) {
-    switch style {
-    case .compact: write(into: &buffer, level: nil)
-    case .indented: write(into: &buffer, level: 0)
-    }
+    write(into: &buffer, level: style == .indented ? 0 : nil)
   }
 
   public func text(_ style: JSONStyle = .compact) -> String {
@@ -90,16 +87,11 @@ extension ByteBuffer {
       case 0x0C: write("\\f")
       case 0x0D: write("\\r")
       case 0..<0x20:
-        write("\\u00")
-        write(hexDigit(byte >> 4))
-        write(hexDigit(byte & 0xF))
+        write(byte < 0x10 ? "\\u000" : "\\u00")
+        write(String(byte, radix: 16))
       default: write(byte)
       }
     }
-  }
-
-  private func hexDigit(_ value: UInt8) -> UInt8 {
-    value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
   }
 
   fileprivate mutating func writeSeparator(_ position: Int, _ level: Int?) {

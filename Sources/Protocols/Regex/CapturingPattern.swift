@@ -60,9 +60,7 @@ public struct CapturingPattern: Sendable {
 
   private func expandTemplate(
     _ template: String, from match: RegexSearch<CaptureOffsets>.Match, in text: Bytes
-  )
-    -> String
-  {
+  ) -> String {
     var (result, rest) = ("", template[...])
     while let character = rest.popFirst() {
       if character == "$", let name = Self.consumeName(from: &rest) {
@@ -88,8 +86,8 @@ public struct CapturingPattern: Sendable {
   private func range(named name: String, in match: RegexSearch<CaptureOffsets>.Match) -> Range<Int>?
   {
     guard let number = Int(name), String(number) == name else {
-      return groupNames.firstIndex(of: name).flatMap(match.notes.range)
+      return groupNames.firstIndex(of: name).flatMap(match.captures.range)
     }
-    return number == 0 ? match.range : match.notes.range(of: number - 1)
+    return number == 0 ? match.range : match.captures.range(of: number - 1)
   }
 }

@@ -13,7 +13,7 @@ struct RegexSearch<Captures: CaptureStorage> {
   /// The number of instructions that may still be visited. The search aborts when it is negative.
   var budget = Int.max
 
-  typealias Match = (range: Range<Int>, notes: Captures)
+  typealias Match = (range: Range<Int>, captures: Captures)
 
   /// One path through the program, which is waiting for a character or has matched.
   private struct Thread {

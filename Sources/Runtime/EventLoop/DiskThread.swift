@@ -80,7 +80,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func perform(_ operations: [DiskOperation]) throws(DiskError) {
-    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
+    try directory.withLock { directory throws(DiskError) in
       for operation in operations {
         guard case .write = operation else {
           try directory.perform(operation)
@@ -99,31 +99,17 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func list(_ path: FilePath?) throws(DiskError) -> [String] {
-    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
-      try directory.list(path)
-    }
+    try directory.withLock { directory throws(DiskError) in try directory.list(path) }
   }
 
   public func size(_ file: FilePath) throws(DiskError) -> UInt64 {
-    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
-      try directory.size(file)
-    }
+    try directory.withLock { directory throws(DiskError) in try directory.size(file) }
   }
 
   public func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    try withLockedDirectory { (directory: inout DiskDirectory) throws(DiskError) in
+    try directory.withLock { directory throws(DiskError) in
       try directory.read(file, offset: offset, count: count)
     }
   }
 
-  private func withLockedDirectory<Value: Sendable>(
-    _ body: (inout DiskDirectory) throws(DiskError) -> Value
-  ) throws(DiskError) -> Value {
-    let result: Result<Value, DiskError> = directory.withLock { directory in
-      do throws(DiskError) { return .success(try body(&directory)) } catch {
-        return .failure(error)
-      }
-    }
-    return try result.get()
-  }
 }

@@ -40,14 +40,8 @@ struct TimerQueue {
   mutating func add(_ deadline: Instant, _ body: @escaping () -> Void) -> LoopTimer {
     let slot = Slot(number: nextNumber, deadline: deadline, body: ClosureBox(run: body))
     nextNumber += 1
-    let timer: LoopTimer
-    if let freeSlot = freeSlots.popLast() {
-      slots[freeSlot] = slot
-      timer = LoopTimer(number: slot.number, slot: freeSlot)
-    } else {
-      slots.append(slot)
-      timer = LoopTimer(number: slot.number, slot: slots.count - 1)
-    }
+    let timer = LoopTimer(number: slot.number, slot: freeSlots.popLast() ?? slots.count)
+    if timer.slot == slots.count { slots.append(slot) } else { slots[timer.slot] = slot }
     heap.insert(Entry(deadline: deadline, timer: timer))
     return timer
   }
@@ -89,8 +83,8 @@ struct TimerQueue {
 
   private mutating func rebuildHeap() {
     var fresh = Heap<Entry>()
-    for (freeSlot, slot) in slots.enumerated() where slot.number != 0 {
-      let timer = LoopTimer(number: slot.number, slot: freeSlot)
+    for (index, slot) in slots.enumerated() where slot.number != 0 {
+      let timer = LoopTimer(number: slot.number, slot: index)
       fresh.insert(Entry(deadline: slot.deadline, timer: timer))
     }
     heap = fresh
@@ -106,7 +100,7 @@ extension EventLoop {
     return timers.add(Machine.now() + delay, body)
   }
 
-  /// Returns true if the timer was still scheduled, in which case its body will not run.
+  /// Cancels a timer. Returns true if it was still scheduled, in which case its body will not run.
   @discardableResult
   public func cancel(_ timer: LoopTimer) -> Bool {
     preconditionOnLoop()

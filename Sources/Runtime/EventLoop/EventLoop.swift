@@ -2,7 +2,7 @@ public import Base
 public import Linux
 internal import Synchronization
 
-/// The owner of a descriptor, notified of its readiness on the loop's thread.
+/// An object that the event loop notifies when its file descriptor is ready.
 public protocol EventSource: AnyObject {
   func handleReadiness(_ readiness: Epoll.Readiness)
 }
@@ -88,7 +88,7 @@ struct ClosureBox {
 
   public var isOnLoop: Bool { owner.load(ordering: .relaxed) == Machine.threadToken }
 
-  /// Traps on any other thread.
+  /// Traps unless it is called on the loop's thread.
   @inline(__always)
   public func preconditionOnLoop(_ function: StaticString = #function) {
     precondition(isOnLoop, "\(function) belongs on the loop's thread")
@@ -160,7 +160,7 @@ struct ClosureBox {
     }
     now = Machine.now()
     for event in ready { dispatchReadiness(event.data, event.readiness) }
-    runTimers()
+    while let timer = timers.popDue(now) { timer.run() }
     runSubmittedWork()
     // Hooks may add end-of-iteration work, such as flushing a connection.
     for hook in iterationEndHooks { hook.run() }
@@ -170,12 +170,10 @@ struct ClosureBox {
   /// Runs the end-of-iteration work, including work that is added meanwhile.
   private func runIterationEndWork() {
     var done = 0
-    var count = iterationEndWork.count
-    while done < count {
+    while done < iterationEndWork.count {
       let item = iterationEndWork[done]
       item.run()
       done += 1
-      if done == count { count = iterationEndWork.count }
     }
     iterationEndWork.removeAll(keepingCapacity: true)
   }
@@ -198,10 +196,6 @@ struct ClosureBox {
     let remaining = (deadline - Machine.now()).nanoseconds
     // Round up, because waking before the deadline would only cause another wait.
     return remaining <= 0 ? 0 : Int32(clamping: (remaining - 1) / 1_000_000 + 1)
-  }
-
-  private func runTimers() {
-    while let body = timers.popDue(now) { body.run() }
   }
 
   private func runSubmittedWork() {
@@ -259,7 +253,7 @@ struct ClosureBox {
     }
   }
 
-  /// Call this before closing the descriptor.
+  /// Stops reporting the descriptor's readiness. Call it before closing the descriptor.
   public func deregister(_ number: Int32) {
     preconditionOnLoop()
     precondition(registrations[Int(number)] != nil, "descriptor \(number) is not registered")

@@ -41,9 +41,7 @@ public struct Logger: Sendable {
   }
 
   /// Creates a logger that passes lines to `sink`, without a newline, on any thread.
-  public init(
-    _ component: String, minimum: LogLevel, sink: @escaping @Sendable (String) -> Void
-  ) {
+  public init(_ component: String, minimum: LogLevel, sink: @escaping @Sendable (String) -> Void) {
     self.component = component
     self.minimum = minimum
     self.sink = sink
@@ -84,7 +82,7 @@ public struct Logger: Sendable {
     log(.error, message(), fields())
   }
 
-  /// If `level` is below the minimum, the message and its fields are not evaluated.
+  /// Logs a message. If `level` is below the minimum, the message and fields are not evaluated.
   public func log(
     _ level: LogLevel, _ message: @autoclosure () -> String,
     _ fields: @autoclosure () -> Fields = [:]
@@ -95,8 +93,7 @@ public struct Logger: Sendable {
     sink(Logger.formatLine(time, level, component, message(), fields()))
   }
 
-  /// Logs a message whose fields are `[name, value]` pairs, as in the log events of pure
-  /// components.
+  /// Logs a message whose fields are `[name, value]` pairs, as in `LogMessage`.
   public func log(_ level: LogLevel, _ message: String, pairs: [[String]]) {
     guard level >= minimum else { return }
     precondition(pairs.allSatisfy { $0.count == 2 }, "a field is a name and a value")

@@ -168,7 +168,7 @@ public final class MetricsRegistry: Sendable {
   private func findOrRegister(_ name: String, _ help: String, _ labels: Labels, _ value: Value)
     -> Value
   {
-    let text = labels.map { "\($0.key)=\"\(MetricsRegistry.escapeLabelValue($0.value))\"" }
+    let text = labels.map { "\($0.key)=\"\(Self.escaped($0.value, escapingQuotes: true))\"" }
       .joined(separator: ",")
     return families.withLock { families in
       var family = families[name] ?? MetricFamily(help: help, type: value.type)
@@ -185,11 +185,9 @@ public final class MetricsRegistry: Sendable {
     let families = families.withLock { $0 }.sorted { $0.key < $1.key }
     var text = ""
     for (name, family) in families {
-      text += "# HELP \(name) \(MetricsRegistry.escapeHelp(family.help))\n"
+      text += "# HELP \(name) \(Self.escaped(family.help, escapingQuotes: false))\n"
       text += "# TYPE \(name) \(family.type)\n"
-      for (labels, value) in family.samples {
-        MetricsRegistry.render(name, labels, value, into: &text)
-      }
+      for (labels, value) in family.samples { Self.render(name, labels, value, into: &text) }
     }
     return text
   }
@@ -207,12 +205,10 @@ public final class MetricsRegistry: Sendable {
       let state = histogram.snapshot
       let prefix = labels.isEmpty ? "" : labels + ","
       var total: UInt64 = 0
-      for (bound, count) in zip(histogram.bounds, state.counts) {
+      for (bound, count) in zip(histogram.bounds + [.infinity], state.counts) {
         total += count
         text += "\(name)_bucket{\(prefix)le=\"\(formatNumber(bound))\"} \(total)\n"
       }
-      total += state.counts.last ?? 0
-      text += "\(name)_bucket{\(prefix)le=\"+Inf\"} \(total)\n"
       text += "\(name)_sum\(braces) \(formatNumber(state.sum))\n"
       text += "\(name)_count\(braces) \(total)\n"
     }
@@ -226,20 +222,10 @@ public final class MetricsRegistry: Sendable {
     return value.description
   }
 
-  private static func escapeLabelValue(_ text: String) -> String {
+  private static func escaped(_ text: String, escapingQuotes: Bool) -> String {
     text.reduce(into: "") { escaped, character in
       switch character {
-      case "\\": escaped += "\\\\"
-      case "\"": escaped += "\\\""
-      case "\n": escaped += "\\n"
-      default: escaped.append(character)
-      }
-    }
-  }
-
-  private static func escapeHelp(_ text: String) -> String {
-    text.reduce(into: "") { escaped, character in
-      switch character {
+      case "\"" where escapingQuotes: escaped += "\\\""
       case "\\": escaped += "\\\\"
       case "\n": escaped += "\\n"
       default: escaped.append(character)

@@ -8,7 +8,7 @@ public final class SignalSource: EventSource {
   private let descriptor: SignalDescriptor
   private let handler: (Signal) -> Void
 
-  /// The loop retains the source.
+  /// Starts delivering the signals to `handler`. The loop retains this object until `close`.
   public init(
     _ signals: [Signal], loop: EventLoop, handler: @escaping (Signal) -> Void
   ) throws(Errno) {
@@ -37,9 +37,7 @@ public final class ProcessWatcher: EventSource {
   private var isRegistered = false
 
   /// Throws `noProcess` if the pid does not exist. The caller must still reap a child.
-  public init(
-    pid: Int32, loop: EventLoop, onExit handler: @escaping () -> Void
-  ) throws(Errno) {
+  public init(pid: Int32, loop: EventLoop, onExit handler: @escaping () -> Void) throws(Errno) {
     self.loop = loop
     self.handler = handler
     descriptor = try ProcessDescriptor(pid: pid)
@@ -98,7 +96,7 @@ public final class ReadSource: EventSource {
     for _ in 0..<5 where isRegistered { guard readOnce() else { return } }
   }
 
-  /// Returns false if nothing could be read.
+  /// Reads once and calls the handler. Returns false if the read would block.
   private func readOnce() -> Bool {
     do {
       let bytes = try descriptor.read(16384)

@@ -140,12 +140,7 @@ public final class TCPConnection: EventSource {
     timer = loop.schedule(after: timeout) { [self] in finishClosing(.connectTimedOut) }
   }
 
-  public var isOpen: Bool {
-    switch state {
-    case .open: true
-    case .connecting, .flushing, .lingering, .closed: false
-    }
-  }
+  public var isOpen: Bool { state == .open }
 
   /// The bytes written but not yet accepted by the kernel.
   public var unsentCount: Int { output.count }
@@ -157,7 +152,7 @@ public final class TCPConnection: EventSource {
 
   public func localAddress() throws(Errno) -> SocketAddress { try socket.localAddress() }
 
-  /// TCP keep-alive, see `Socket.setKeepAlive`.
+  /// Enables TCP keep-alive probes, which detect an unreachable peer.
   public func setKeepAlive(idleSeconds: Int32, intervalSeconds: Int32, probes: Int32) throws(Errno)
   {
     try socket.setKeepAlive(
@@ -214,10 +209,7 @@ public final class TCPConnection: EventSource {
   }
 
   private var acceptsOutput: Bool {
-    switch state {
-    case .connecting, .open: shutdownState == .notRequested
-    case .flushing, .lingering, .closed: false
-    }
+    (state == .connecting || state == .open) && shutdownState == .notRequested
   }
 
   private func handleOutputAppended() {
@@ -232,10 +224,7 @@ public final class TCPConnection: EventSource {
   }
 
   private func flush() {
-    switch state {
-    case .open, .flushing: break
-    case .connecting, .lingering, .closed: return
-    }
+    guard state == .open || state == .flushing else { return }
     while !output.isEmpty {
       do {
         guard let sent = try unsafe output.withFirstChunk(sendWithoutBlocking).get() else { break }
@@ -253,12 +242,8 @@ public final class TCPConnection: EventSource {
 
   /// Returns how many bytes the kernel accepted, or nil if the write would block.
   private func sendWithoutBlocking(_ bytes: UnsafeRawBufferPointer) -> Result<Int?, Errno> {
-    do throws(Errno) {
-      // Safety: the kernel reads the borrowed bytes during the call.
-      return .success(try unsafe socket.send(bytes))
-    } catch {
-      return .failure(error)
-    }
+    // Safety: the kernel reads the borrowed bytes during the call.
+    Result { () throws(Errno) in try unsafe socket.send(bytes) }
   }
 
   private func setCongested(_ congested: Bool) {
@@ -296,19 +281,12 @@ public final class TCPConnection: EventSource {
     loop.updateInterest(socket.rawValue, interest)
   }
 
-  private var isClosed: Bool {
-    if case .closed = state { return true }
-    return false
-  }
+  private var isClosed: Bool { state == .closed }
 
   public func handleReadiness(_ readiness: Epoll.Readiness) {
     if case .connecting = state { return finishConnecting() }
     if readiness.contains(.failed) {
-      do {
-        try socket.throwPendingError()
-      } catch {
-        return finishClosing(.failed(error))
-      }
+      do { try socket.throwPendingError() } catch { return finishClosing(.failed(error)) }
     }
     if interest.contains(.readable) && !readiness.isDisjoint(with: [.readable, .hungUp]) {
       readAvailableInput()
@@ -321,13 +299,8 @@ public final class TCPConnection: EventSource {
   }
 
   private func finishConnecting() {
-    if let timer { loop.cancel(timer) }
-    timer = nil
-    do {
-      try socket.throwPendingError()
-    } catch {
-      return finishClosing(.failed(error))
-    }
+    if let timer = timer.take() { loop.cancel(timer) }
+    do { try socket.throwPendingError() } catch { return finishClosing(.failed(error)) }
     state = .open
     interest = isReadingPaused ? [] : .readable
     loop.updateInterest(socket.rawValue, interest)
@@ -352,7 +325,7 @@ public final class TCPConnection: EventSource {
         delegate?.received(bytes, on: self)
       } else {
         // Incoming data is treated as evidence that the peer is still reading.
-        recordPeerActivity()
+        closeMonitor?.recordActivity(at: loop.now)
       }
       if unsafe count < loop.readBuffer.count { return }
     }
@@ -386,7 +359,7 @@ public final class TCPConnection: EventSource {
     }
   }
 
-  /// Checks once per second, from `close` until the connection is closed.
+  /// Checks the peer's progress once per second, from `close` until the connection is closed.
   private func scheduleCloseCheck() {
     timer = loop.schedule(after: ConnectionLimits.closeCheckInterval) { [self] in
       timer = nil
@@ -411,8 +384,6 @@ public final class TCPConnection: EventSource {
     return true
   }
 
-  private func recordPeerActivity() { closeMonitor?.recordActivity(at: loop.now) }
-
   /// Closes immediately and discards unsent output.
   public func abort() {
     loop.preconditionOnLoop()
@@ -427,38 +398,29 @@ public final class TCPConnection: EventSource {
 
   private func shutDownWriteSide() {
     shutdownState = .sent
-    do {
-      try socket.shutdownWrite()
-    } catch {
-      finishClosing(.failed(error))
-    }
+    do { try socket.shutdownWrite() } catch { finishClosing(.failed(error)) }
   }
 
   private func finishClosing(_ reason: TCPCloseReason) {
     guard !isClosed else { return }
     let shouldDrain = drainsInputOnClose && isOpen && reason != .local
     state = .closed
-    if let timer { loop.cancel(timer) }
-    timer = nil
+    if let timer = timer.take() { loop.cancel(timer) }
     loop.deregister(socket.rawValue)
     output = UnsentOutput()
     // Deferred, because the delegate may be in the middle of a call to this connection.
     loop.submitLocally { [self] in
       if shouldDrain { drainInput() }
-      let last = delegate
-      delegate = nil
+      let last = delegate.take()
       last?.closed(self, because: reason)
     }
   }
 
   private func drainInput() {
-    do {
-      // Safety: as in `readAvailableInput`.
-      while let count = try unsafe socket.receive(into: loop.readBuffer), count > 0 {
-        delegate?.received(unsafe Bytes(Array(loop.readBuffer[..<count])), on: self)
-      }
-    } catch {
-      // After the last byte, the kernel reports the connection error, which is already known.
+    // After the last byte, the kernel reports the connection error, which is already known.
+    // Safety: as in `readAvailableInput`.
+    while let count = try? unsafe socket.receive(into: loop.readBuffer), count > 0 {
+      delegate?.received(unsafe Bytes(Array(loop.readBuffer[..<count])), on: self)
     }
   }
 }

@@ -66,8 +66,7 @@ public final class TCPListener: EventSource {
   /// Stops accepting. The port is freed when the last reference is released.
   public func close() {
     loop.preconditionOnLoop()
-    if let pause { loop.cancel(pause) }
-    pause = nil
+    if let pause = pause.take() { loop.cancel(pause) }
     if isRegistered { loop.deregister(socket.rawValue) }
     isRegistered = false
   }

@@ -11,11 +11,8 @@ struct UnsentOutput {
   /// The bytes that the kernel has not accepted yet.
   private(set) var count = 0
 
-  private enum BufferLimits {
-    /// Larger buffers are released after a burst, because there are many connections and most are
-    /// idle.
-    static let retainedBytes = 16 << 10
-  }
+  /// A larger buffer is released after a burst, because most connections are idle.
+  private static let retainedBytes = 16 << 10
 
   var isEmpty: Bool { count == 0 }
 
@@ -59,14 +56,14 @@ struct UnsentOutput {
   }
 
   /// Removes bytes that the kernel has accepted from those passed by `withFirstChunk`.
-  mutating func consume(_ consume: Int) {
-    sentCount += consume
-    count -= consume
+  mutating func consume(_ accepted: Int) {
+    sentCount += accepted
+    count -= accepted
     if let chunk = chunks.first {
       guard sentCount == chunk.count else { return }
       _ = chunks.popFirst()
     } else if sentCount == coalesced.count {
-      coalesced.removeAll(keepingCapacity: coalesced.count <= BufferLimits.retainedBytes)
+      coalesced.removeAll(keepingCapacity: coalesced.count <= Self.retainedBytes)
     } else {
       // Do not append new output to a partially sent buffer.
       return moveCoalescedBytesToChunk()

@@ -158,10 +158,7 @@ public class Channel {
   private static func makeSession(
     _ settings: ChannelSettings, serverName: String?
   ) throws(ChannelError) -> TLSSession? {
-    guard let tls = settings.tls else { return nil }
-    do {
-      return try tls.makeSession(serverName: serverName)
-    } catch {
+    do { return try settings.tls?.makeSession(serverName: serverName) } catch {
       throw .crypto(error)
     }
   }
@@ -246,12 +243,7 @@ public class Channel {
     scheduleEncryption()
   }
 
-  private var acceptsOutput: Bool {
-    switch state {
-    case .connecting, .handshaking, .open: true
-    case .closing, .closed: false
-    }
-  }
+  private var acceptsOutput: Bool { state != .closing && state != .closed }
 
   private func scheduleEncryption() {
     guard state == .open else { return }
@@ -271,11 +263,7 @@ public class Channel {
   private func encrypt(_ bytes: Bytes) {
     guard let session, state == .open else { return }
     var ciphertext = ByteBuffer()
-    do {
-      try session.write(bytes, into: &ciphertext)
-    } catch {
-      return fail(error)
-    }
+    do { try session.write(bytes, into: &ciphertext) } catch { return fail(error) }
     connection?.send(ciphertext.take())
   }
 
@@ -366,9 +354,7 @@ public class Channel {
   }
 
   private static func advanceHandshake(_ session: TLSSession) -> Result<Bool, TLSError> {
-    do throws(TLSError) { return .success(try session.advanceHandshake()) } catch {
-      return .failure(error)
-    }
+    Result { () throws(TLSError) in try session.advanceHandshake() }
   }
 
   private func finishHandshakeStep(_ outcome: Result<Bool, TLSError>) {
@@ -418,7 +404,7 @@ public class Channel {
     cancelTimer()
     state = .open
     didOpen()
-    if !plaintext.isEmpty { encryptPendingOutput() }
+    encryptPendingOutput()
   }
 
   // MARK: - Closing
@@ -473,16 +459,14 @@ public class Channel {
     guard state != .closed else { return }
     state = .closed
     cancelTimer()
-    if let denyListTimer { loop.cancel(denyListTimer) }
-    denyListTimer = nil
+    if let timer = denyListTimer.take() { loop.cancel(timer) }
     connection?.abort()
     connection = nil
     loop.submitLocally { [self] in didClose(because: reason) }
   }
 
   private func cancelTimer() {
-    if let timer { loop.cancel(timer) }
-    timer = nil
+    if let timer = timer.take() { loop.cancel(timer) }
   }
 
   // MARK: - Events, forwarded to `ChannelDelegate`
@@ -493,8 +477,7 @@ public class Channel {
   func congestionDidChange() { delegate?.congestionChanged(self) }
 
   func didClose(because reason: ChannelCloseReason) {
-    let last = delegate
-    delegate = nil
+    let last = delegate.take()
     last?.closed(self, because: reason)
   }
 }

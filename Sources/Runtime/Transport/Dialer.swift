@@ -93,10 +93,8 @@ final class Dialer {
   }
 
   private static func lookUp(_ endpoint: Endpoint) -> Result<[SocketAddress], ResolveError> {
-    do throws(ResolveError) {
-      return .success(try HostNameResolver.resolve(endpoint.host, port: endpoint.port))
-    } catch {
-      return .failure(error)
+    Result { () throws(ResolveError) in
+      try HostNameResolver.resolve(endpoint.host, port: endpoint.port)
     }
   }
 
@@ -190,8 +188,7 @@ private final class DialAttempt: ChannelDelegate {
   }
 
   func opened(_ channel: Channel) {
-    let completion = completion
-    self.completion = nil
+    let completion = completion.take()
     self.channel = nil
     completion?(.success(channel))
     target?.opened(channel)
@@ -203,8 +200,7 @@ private final class DialAttempt: ChannelDelegate {
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     self.channel = nil
-    if let completion {
-      self.completion = nil
+    if let completion = completion.take() {
       completion(.failure(reason))
     } else {
       target?.closed(channel, because: reason)

@@ -4,8 +4,7 @@ public enum Base64 {
     let digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
     var text: [UInt8] = []
     text.reserveCapacity((bytes.count + 2) / 3 * 4)
-    var offset = 0
-    while offset < bytes.count {
+    for offset in stride(from: 0, to: bytes.count, by: 3) {
       let left = bytes.count - offset
       let group =
         UInt32(bytes[offset]) << 16
@@ -15,7 +14,6 @@ public enum Base64 {
       text.append(digits[Int(group >> 12 & 63)])
       text.append(left > 1 ? digits[Int(group >> 6 & 63)] : UInt8(ascii: "="))
       text.append(left > 2 ? digits[Int(group & 63)] : UInt8(ascii: "="))
-      offset += 3
     }
     return String(decoding: text, as: UTF8.self)
   }

@@ -1,6 +1,6 @@
 extension ByteBuffer {
-  /// Reserves space for the length of the nested data that is written next. `endLengthPrefixed`
-  /// fills it in.
+  /// Reserves a byte for the length of the data that is written next, and returns the position to
+  /// pass to `endLengthPrefixed`.
   @inlinable public mutating func beginLengthPrefixed() -> Int {
     write(0 as UInt8)
     return count - 1
@@ -31,9 +31,7 @@ extension ByteBuffer {
       rest >>= 7
     }
   }
-}
 
-extension ByteBuffer {
   @inlinable
   public mutating func write(_ range: Range<Int>, of other: borrowing ByteBuffer) {
     precondition(range.lowerBound >= 0 && range.upperBound <= other.count, "range out of bounds")

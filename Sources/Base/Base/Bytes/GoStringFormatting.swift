@@ -50,11 +50,9 @@ public enum GoStringFormatting {
     }
     if isPrintable(scalar) { return String(scalar) }
     let digits = String(scalar.value, radix: 16)
-    func zeroPaddedDigits(_ width: Int) -> String {
-      String(repeating: "0", count: width - digits.count) + digits
-    }
-    if scalar.value < 0x80 { return "\\x" + zeroPaddedDigits(2) }
-    return scalar.value < 0x10000 ? "\\u" + zeroPaddedDigits(4) : "\\U" + zeroPaddedDigits(8)
+    let (prefix, width) =
+      scalar.value < 0x80 ? ("\\x", 2) : scalar.value < 0x10000 ? ("\\u", 4) : ("\\U", 8)
+    return prefix + String(repeating: "0", count: width - digits.count) + digits
   }
 
   /// Returns whether the scalar is a letter, mark, number, punctuation, symbol or the ASCII space,

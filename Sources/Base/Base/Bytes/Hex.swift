@@ -24,9 +24,7 @@ public enum Hex {
     var bytes: [UInt8] = []
     for pair in 0..<digits.count / 2 {
       guard let high = digits[2 * pair].hexDigitValue, let low = digits[2 * pair + 1].hexDigitValue
-      else {
-        return nil
-      }
+      else { return nil }
       bytes.append(high << 4 | low)
     }
     return Bytes(bytes)

@@ -39,20 +39,17 @@ public struct FlagSet: Sendable {
     self.environmentPrefixes = environmentPrefixes
   }
 
-  /// `defaultText` is the default as a user would write it, or empty for none.
+  /// Adds a flag. `defaultText` is its default as a user would write it, or empty for none.
   public mutating func declare(
     _ name: String, letter: Character? = nil, _ kind: Kind, default defaultText: String = "",
     help: String
   ) {
     precondition(find(name) == nil, "flag declared twice")
     precondition(letter == nil || find(letter: letter) == nil, "letter declared twice")
-    if let expected = FlagValueParser.validationError(of: defaultText, as: kind),
-      !defaultText.isEmpty
-    {
-      preconditionFailure("default of --\(name) is not \(expected)")
+    if !defaultText.isEmpty, !kind.accepts(defaultText) {
+      preconditionFailure("default of --\(name) is not \(kind.expectedValue)")
     }
-    flags.append(
-      Flag(name: name, letter: letter, kind: kind, defaultText: defaultText, help: help))
+    flags.append(Flag(name: name, letter: letter, kind: kind, defaultText: defaultText, help: help))
   }
 
   /// Reads `arguments`; flags and operands may be mixed, and `--` ends the flags.
@@ -60,37 +57,25 @@ public struct FlagSet: Sendable {
     _ arguments: [String], environment: [String: String] = [:]
   ) throws(FlagError) -> FlagValues {
     var values = FlagValues(declared: flags)
-    var position = 0
-    while position < arguments.count {
-      let argument = arguments[position]
-      position += 1
+    var rest = arguments[...]
+    while let argument = rest.popFirst() {
       if argument == "--" {
-        values.append(operands: arguments[position...])
+        values.operands += rest
         break
       }
       guard argument.hasPrefix("-"), argument != "-" else {
-        values.append(operands: [argument])
+        values.operands.append(argument)
         continue
       }
       if let switches = combinedBooleanFlags(argument) {
-        for flag in switches { try values.set(flag.name, .boolean, to: "true", from: .commandLine) }
+        for flag in switches { try values.set(flag, to: "true", from: .commandLine) }
         continue
       }
       let (flag, attached) = try resolveFlag(argument)
-      let value: String
-      if let attached {
-        value = attached
-      } else if flag.kind == .boolean {
-        value = "true"
-      } else {
-        guard position < arguments.count else {
-          throw .missingValue(
-            flag: flag.name, expected: FlagValueParser.expectedValueDescription(of: flag.kind))
-        }
-        value = arguments[position]
-        position += 1
+      guard let value = attached ?? (flag.kind == .boolean ? "true" : rest.popFirst()) else {
+        throw .missingValue(flag: flag.name, expected: flag.kind.expectedValue)
       }
-      try values.set(flag.name, flag.kind, to: value, from: .commandLine)
+      try values.set(flag, to: value, from: .commandLine)
     }
     try applyEnvironment(from: environment, into: &values)
     return values
@@ -104,7 +89,7 @@ public struct FlagSet: Sendable {
     for flag in flags {
       var names = flag.letter.map { "  -\($0), " } ?? "      "
       names += "--\(flag.name)"
-      if flag.kind != .boolean { names += " \(FlagValueParser.placeholder(of: flag.kind))" }
+      if flag.kind != .boolean { names += " \(flag.kind.placeholder)" }
       let gap = max(1, 42 - names.count)
       text += names + String(repeating: " ", count: gap) + flag.help
       if !flag.defaultText.isEmpty && flag.defaultText != "false" {
@@ -127,7 +112,7 @@ public struct FlagSet: Sendable {
     for flag in flags where !values.isGiven(flag.name) {
       for variable in environmentNames(of: flag.name) {
         guard let value = environment[variable], !value.isEmpty else { continue }
-        try values.set(flag.name, flag.kind, to: value, from: .environment(variable))
+        try values.set(flag, to: value, from: .environment(variable))
         break
       }
     }

@@ -31,7 +31,7 @@ extension FlagError: CustomStringConvertible {
 /// The parsed flags and operands of a command line. Reading a flag that was not declared, or as
 /// another kind, traps.
 public struct FlagValues: Sendable {
-  public private(set) var operands: [String] = []
+  public internal(set) var operands: [String] = []
   private var kinds: [String: FlagSet.Kind] = [:]
   private var texts: [String: [String]] = [:]
   private var sources: [String: FlagSource] = [:]
@@ -57,7 +57,7 @@ public struct FlagValues: Sendable {
   public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
 
   public func boolean(_ name: String) -> Bool {
-    FlagValueParser.parseBoolean(lastValue(name, .boolean)) ?? false
+    Bool(goText: lastValue(name, .boolean)) ?? false
   }
 
   /// Returns the flag's value, or zero if it has neither a value nor a default.
@@ -75,15 +75,12 @@ public struct FlagValues: Sendable {
     return texts[name] ?? []
   }
 
-  mutating func append(operands more: some Sequence<String>) {
-    operands += more
-  }
-
-  mutating func set(
-    _ name: String, _ kind: FlagSet.Kind, to value: String, from source: FlagSource
-  ) throws(FlagError) {
-    if let expected = FlagValueParser.validationError(of: value, as: kind) {
-      throw .invalidValue(flag: name, value: value, source: source, expected: expected)
+  mutating func set(_ flag: FlagSet.Flag, to value: String, from source: FlagSource)
+    throws(FlagError)
+  {
+    let (name, kind) = (flag.name, flag.kind)
+    guard kind.accepts(value) else {
+      throw .invalidValue(flag: name, value: value, source: source, expected: kind.expectedValue)
     }
     if kind == .repeated, sources[name] != nil {
       texts[name, default: []].append(value)
@@ -99,23 +96,19 @@ public struct FlagValues: Sendable {
   }
 }
 
-/// Parses and validates flag values.
-enum FlagValueParser {
-  /// Returns a description of the expected value if `text` is invalid for this kind, or nil if it
-  /// is valid.
-  static func validationError(of text: String, as kind: FlagSet.Kind) -> String? {
-    let isValid =
-      switch kind {
-      case .text, .repeated: true
-      case .boolean: parseBoolean(text) != nil
-      case .integer: Int64(text) != nil
-      case .duration: Duration(goText: text) != nil
-      }
-    return isValid ? nil : expectedValueDescription(of: kind)
+extension FlagSet.Kind {
+  func accepts(_ text: String) -> Bool {
+    switch self {
+    case .text, .repeated: true
+    case .boolean: Bool(goText: text) != nil
+    case .integer: Int64(text) != nil
+    case .duration: Duration(goText: text) != nil
+    }
   }
 
-  static func expectedValueDescription(of kind: FlagSet.Kind) -> String {
-    switch kind {
+  /// A description of the valid values, for error messages.
+  var expectedValue: String {
+    switch self {
     case .text, .repeated: "a string"
     case .boolean: "true or false"
     case .integer: "an integer"
@@ -123,8 +116,8 @@ enum FlagValueParser {
     }
   }
 
-  static func placeholder(of kind: FlagSet.Kind) -> String {
-    switch kind {
+  var placeholder: String {
+    switch self {
     case .text: "TEXT"
     case .repeated: "TEXT..."
     case .boolean: ""
@@ -132,13 +125,15 @@ enum FlagValueParser {
     case .duration: "DURATION"
     }
   }
+}
 
+extension Bool {
   /// Parses the spellings that Go's strconv.ParseBool accepts.
-  static func parseBoolean(_ text: String) -> Bool? {
-    switch text {
-    case "1", "t", "T", "TRUE", "true", "True": true
-    case "0", "f", "F", "FALSE", "false", "False": false
-    default: nil
+  public init?(goText: String) {
+    switch goText {
+    case "1", "t", "T", "TRUE", "true", "True": self = true
+    case "0", "f", "F", "FALSE", "false", "False": self = false
+    default: return nil
     }
   }
 }

@@ -45,11 +45,11 @@ public struct IntegerMap<Key: IntegerKey, Value> {
   public subscript(key: Key) -> Value? {
     get { index(forKey: key).map { values[$0] } }
     set {
-      guard let newValue else {
+      if let newValue {
+        _ = updateValue(newValue, forKey: key)
+      } else {
         _ = removeValue(forKey: key)
-        return
       }
-      _ = updateValue(newValue, forKey: key)
     }
   }
 

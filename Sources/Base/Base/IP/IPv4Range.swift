@@ -11,11 +11,8 @@ public struct IPv4Range: Hashable, Sendable, LosslessStringConvertible {
   }
 
   public init?(_ text: String) {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
-    guard parts.count == 2, let address = IPv4Address(String(parts[0])),
-      let length = UInt8(digits: parts[1]), length <= 32
-    else { return nil }
-    self.init(address, prefixLength: length)
+    guard let range = IPRange(text)?.ipv4 else { return nil }
+    self = range
   }
 
   public var description: String { "\(first)/\(prefixLength)" }
@@ -34,9 +31,6 @@ public struct IPv4Range: Hashable, Sendable, LosslessStringConvertible {
 
   /// Returns the subnet at `index` with a longer prefix, or nil if the index is out of range.
   public func subnet(_ index: Int, prefixLength length: UInt8) -> IPv4Range? {
-    guard (prefixLength...32).contains(length), (0..<1 << (length - prefixLength)).contains(index)
-    else { return nil }
-    let start = first.bits + UInt32(index << (32 - length))
-    return IPv4Range(IPv4Address(bits: start), prefixLength: length)
+    IPRange(self).subnet(index, prefixLength: length)?.ipv4
   }
 }

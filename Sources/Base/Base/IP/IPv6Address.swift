@@ -10,18 +10,16 @@ public struct IPv6Address: Hashable, Comparable, Sendable, LosslessStringConvert
 
   /// Reads `2001:db8::1` or `::ffff:192.0.2.1` (RFC 4291 section 2.2); no brackets, no zone.
   public init?(_ text: String) {
-    guard let gap = Self.gapPosition(in: text) else { return nil }
     let groups: [UInt16]
-    switch gap {
-    case .none:
-      guard let all = Self.parseGroups(text[...]), all.count == 8 else { return nil }
-      groups = all
-    case .some(let position):
-      let rest = text[text.index(position, offsetBy: 2)...]
-      guard let head = Self.parseGroups(text[..<position], mayEndInV4: false),
-        let tail = Self.parseGroups(rest), head.count + tail.count <= 7
+    // A second `::` leaves an empty group in the tail, which `parseGroups` rejects.
+    if let gap = text.indices.first(where: { text[$0...].starts(with: "::") }) {
+      guard let head = Self.parseGroups(text[..<gap], mayEndInV4: false),
+        let tail = Self.parseGroups(text[gap...].dropFirst(2)), head.count + tail.count <= 7
       else { return nil }
       groups = head + Array(repeating: 0, count: 8 - head.count - tail.count) + tail
+    } else {
+      guard let all = Self.parseGroups(text[...]), all.count == 8 else { return nil }
+      groups = all
     }
     let half = { (part: ArraySlice<UInt16>) in part.reduce(UInt64(0)) { $0 << 16 | UInt64($1) } }
     self.init(high: half(groups[..<4]), low: half(groups[4...]))
@@ -29,23 +27,6 @@ public struct IPv6Address: Hashable, Comparable, Sendable, LosslessStringConvert
 
   public static func < (left: Self, right: Self) -> Bool {
     (left.high, left.low) < (right.high, right.low)
-  }
-
-  /// Returns the position of `::`, or `.some(nil)` if there is none. Returns nil if the text has
-  /// more than one.
-  private static func gapPosition(in text: String) -> String.Index?? {
-    var found: String.Index?
-    var index = text.startIndex
-    while index < text.endIndex {
-      let next = text.index(after: index)
-      if text[index] == ":", next < text.endIndex, text[next] == ":" {
-        guard found == nil else { return nil }
-        found = index
-        index = next
-      }
-      index = text.index(after: index)
-    }
-    return .some(found)
   }
 
   private static func parseGroups(_ text: Substring, mayEndInV4: Bool = true) -> [UInt16]? {

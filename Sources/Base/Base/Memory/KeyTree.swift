@@ -156,17 +156,12 @@ public struct KeyTree: ~Copyable {
   /// Returns a cursor before the first key of `start..<end`. A nil `end` is unbounded.
   public func cursor(from start: Bytes, to end: Bytes?) -> Cursor {
     if let end, !(start < end) {
-      return Cursor(
-        leaf: nil, position: 0, endLeaf: nil, endPosition: 0, generation: generation)
+      return Cursor(leaf: nil, position: 0, endLeaf: nil, endPosition: 0, generation: generation)
     }
     let (leaf, position) = leafAndPosition(start)
-    guard let end else {
-      return Cursor(
-        leaf: leaf, position: position, endLeaf: nil, endPosition: 0, generation: generation)
-    }
-    let (endLeaf, endPosition) = leafAndPosition(end)
+    let stop = end.map { leafAndPosition($0) }
     return Cursor(
-      leaf: leaf, position: position, endLeaf: endLeaf, endPosition: endPosition,
+      leaf: leaf, position: position, endLeaf: stop?.leaf, endPosition: stop?.position ?? 0,
       generation: generation)
   }
 
@@ -210,7 +205,7 @@ public struct KeyTree: ~Copyable {
     return node
   }
 
-  private func leafAndPosition(_ key: Bytes) -> (KeyTreeNode, Int) {
+  private func leafAndPosition(_ key: Bytes) -> (leaf: KeyTreeNode, position: Int) {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
       let leaf = unsafe leaf(for: key)

@@ -58,8 +58,7 @@
         .map { unsafe KeyTreeNode($0) }
     }
     nonmutating set {
-      unsafe raw.storeBytes(
-        of: newValue?.raw, toByteOffset: 24, as: UnsafeMutableRawPointer?.self)
+      unsafe raw.storeBytes(of: newValue?.raw, toByteOffset: 24, as: UnsafeMutableRawPointer?.self)
     }
   }
   var heads: UnsafeMutablePointer<UInt64> {
@@ -179,7 +178,8 @@
     }
   }
 
-  /// The node must not be full.
+  /// Inserts an entry into a node that is not full. For an inner node, `counting` is the number of
+  /// counted entries below the new child.
   func insert(_ key: KeyBlob, _ value: UInt64, counting: Int, at position: Int) {
     let count = self.count
     precondition(count < KeyTreeNode.capacity && position <= count, "insertion into a full node")
@@ -204,7 +204,7 @@
     }
   }
 
-  /// The caller is responsible for the key's memory.
+  /// Removes an entry. The caller is responsible for the memory of its key.
   func remove(at position: Int) {
     let moved = count - position - 1
     unsafe (heads + position).update(from: heads + position + 1, count: moved)

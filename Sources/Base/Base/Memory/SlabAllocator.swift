@@ -5,8 +5,7 @@
 /// lists. Larger blocks come from the system allocator. All memory is freed when the slab is
 /// destroyed.
 @safe struct SlabAllocator: ~Copyable {
-  /// The largest block size that is allocated from chunks. Sizes are rounded up to a multiple of
-  /// 16.
+  /// The largest block size that is allocated from chunks.
   static let classBytesMax = 4096
   private static let chunkBytes = 1 << 18
 
@@ -23,8 +22,6 @@
   private var bytesHeld = 0
   /// The bytes allocated from the system, excluding the unused part of the newest chunk.
   var bytesUsed: Int { bytesHeld - left }
-
-  init() {}
 
   deinit {
     // Safety: every chunk was allocated here and no block outlives its slab.
@@ -55,8 +52,7 @@
       return unsafe block
     }
     if left < rounded {
-      let chunk = UnsafeMutableRawPointer.allocate(
-        byteCount: SlabAllocator.chunkBytes, alignment: 16)
+      let chunk = UnsafeMutableRawPointer.allocate(byteCount: Self.chunkBytes, alignment: 16)
       next = UInt(bitPattern: chunk)
       chunks.append(next)
       left = SlabAllocator.chunkBytes

@@ -18,12 +18,9 @@ extension WallTime {
       digits.consume(":"), let second = digits.readDigits(2), (1...12).contains(month),
       (1...Self.days(inMonth: month, of: year)).contains(day), hour < 24, minute < 60, second <= 60
     else { return nil }
-    var milliseconds: Int64 = 0
-    if digits.consume(".") {
-      guard let fraction = digits.readFractionMilliseconds() else { return nil }
-      milliseconds = fraction
-    }
-    guard let offsetMinutes = digits.readZoneOffsetMinutes(), digits.isAtEnd else { return nil }
+    guard let milliseconds = digits.consume(".") ? digits.readFractionMilliseconds() : 0,
+      let offsetMinutes = digits.readZoneOffsetMinutes(), digits.isAtEnd
+    else { return nil }
     let minutes =
       (Self.daysSinceEpoch(toYear: year, month: month, day: day) * 24 + hour) * 60 + minute
     let seconds = (minutes - offsetMinutes) * 60 + min(second, 59)
@@ -68,7 +65,7 @@ private struct DateScanner {
     guard rest.count >= count else { return nil }
     var value: Int64 = 0
     for byte in rest.prefix(count) {
-      guard (0x30...0x39).contains(byte) else { return nil }
+      guard byte.isDigit else { return nil }
       value = value * 10 + Int64(byte - 0x30)
     }
     rest = rest.dropFirst(count)

@@ -35,16 +35,13 @@ int clinux_epoll_remove(int epoll, int fd);
 // At most 256 events a call; EINTR counts as no event.
 int clinux_epoll_wait(int epoll, struct clinux_event *events, int count, int milliseconds);
 
-// Event, timer, signal and process descriptors
+// Event, signal and process descriptors
 
 // A semaphore's `take` lowers the counter by one instead of resetting it.
 int clinux_eventfd(int nonblocking, int semaphore);
 int clinux_eventfd_signal(int fd);
 // The counter's value, which becomes 0; blocks where the descriptor does.
 int64_t clinux_eventfd_take(int fd);
-int clinux_timerfd(void);
-// Fires once after `nanoseconds`; 0 disarms.
-int clinux_timerfd_arm(int fd, int64_t nanoseconds);
 // Blocks the signals (1...64 as bits 0...63) in the calling thread and those it starts.
 int clinux_signals_block(uint64_t mask);
 int clinux_signalfd(uint64_t mask);

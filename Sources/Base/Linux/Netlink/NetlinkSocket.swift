@@ -95,7 +95,7 @@ public struct NetlinkSocket: ~Copyable {
 
   /// Subscribes to a notification group. Afterwards, use the socket only for `receivePending`.
   public func join(group: UInt32) throws(Errno) {
-    _ = try checkErrno(clinux_netlink_join(rawValue, group))
+    try checkErrno(clinux_netlink_join(rawValue, group))
   }
 
   /// Reads all pending messages without blocking. The result is incomplete if the socket buffer
@@ -143,7 +143,8 @@ public struct NetlinkSocket: ~Copyable {
     if let failure { throw failure }
   }
 
-  /// Errors are always reported, so only the last request needs an acknowledgement.
+  /// Sends the requests in one datagram. The kernel always reports errors, so only the last request
+  /// asks for an acknowledgement.
   private mutating func send(_ requests: [NetlinkMessage]) throws(Errno) {
     var buffer = ByteBuffer()
     for (index, var request) in requests.enumerated() {
@@ -157,7 +158,7 @@ public struct NetlinkSocket: ~Copyable {
 
   private func send(_ datagram: Bytes) throws(Errno) {
     if datagram.count > Self.datagramBytes {
-      _ = try checkErrno(clinux_netlink_reserve(rawValue, Int32(clamping: datagram.count)))
+      try checkErrno(clinux_netlink_reserve(rawValue, Int32(clamping: datagram.count)))
     }
     try descriptor.write(datagram)
   }
@@ -176,10 +177,6 @@ public struct NetlinkSocket: ~Copyable {
   private static func mappingDecodeErrors<Value>(_ decode: () throws -> Value) throws(Errno)
     -> Value
   {
-    do {
-      return try decode()
-    } catch {
-      throw .badMessage
-    }
+    do { return try decode() } catch { throw .badMessage }
   }
 }

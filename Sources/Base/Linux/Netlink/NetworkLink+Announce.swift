@@ -15,7 +15,6 @@ extension NetworkLink {
     let packet =
       requestForIPv4OverEthernet + hardwareAddress + octets + unknownHardwareAddress + octets
     // Safety: the kernel reads the array during the call.
-    _ = try checkErrno(
-      unsafe clinux_broadcast(Int32(index), Self.arpEtherType, packet, packet.count))
+    try checkErrno(unsafe clinux_broadcast(Int32(index), Self.arpEtherType, packet, packet.count))
   }
 }

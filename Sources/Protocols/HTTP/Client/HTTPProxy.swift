@@ -34,7 +34,7 @@ public struct HTTPProxy: Hashable, Sendable, CustomStringConvertible {
         + "https:// and socks5:// proxies are not supported")
     let complete = (text.contains(bytes: "://") ? "" : "http://") + text
     guard let (scheme, rest) = complete.split(atFirst: ":"), scheme.lowercased() == "http",
-      let authority = String(rest).removingPrefix("//").map({ String($0) })
+      let authority = rest.removingPrefix("//")
     else { throw invalid }
     let parts = authority.split(atLast: "@")
     let host = (parts.map { String($0.after) } ?? authority).utf8.prefix { $0 != UInt8(ascii: "/") }

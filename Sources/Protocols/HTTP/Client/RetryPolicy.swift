@@ -8,9 +8,6 @@ public struct RetryPolicy: Sendable {
   /// A longer `Retry-After` ends the retries. The caller then tries again with its own backoff.
   private static let delayMax = Duration.seconds(30)
   private static let firstDelay = Duration.milliseconds(250)
-  private static let months = [
-    "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-  ]
 
   public init(retriesMax: Int) {
     self.retriesMax = retriesMax
@@ -43,9 +40,8 @@ public struct RetryPolicy: Sendable {
   /// Parses a date such as `Sun, 06 Nov 1994 08:49:37 GMT`.
   private static func parseHTTPDate(_ date: Bytes) -> WallTime? {
     let components = date.text.split(byte: " ")
-    guard components.count == 6, let index = months.firstIndex(of: String(components[2])) else {
-      return nil
-    }
+    guard components.count == 6, let index = WallTime.months.firstIndex(of: String(components[2]))
+    else { return nil }
     let month = (index < 9 ? "0" : "") + String(index + 1)
     return WallTime(rfc3339: "\(components[3])-\(month)-\(components[1])T\(components[4])Z")
   }

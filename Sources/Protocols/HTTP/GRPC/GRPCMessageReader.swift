@@ -5,7 +5,7 @@ import Deflate
 ///
 /// A message that is contained in one DATA frame shares the frame's storage.
 public struct GRPCMessageReader: Sendable {
-  /// etcd uses `--max-request-bytes` + 512 KiB.
+  /// The size limit of a message. etcd uses `--max-request-bytes` + 512 KiB.
   public let messageBytesMax: Int
   private let usesGzip: Bool
   private var partial = ByteBuffer()
@@ -41,8 +41,8 @@ public struct GRPCMessageReader: Sendable {
       }
     }
     guard !input.isEmpty, try bufferPartialMessage(from: &input) else { return nil }
-    let totalBytes = partial.take()
-    return try decodeMessage(in: totalBytes, end: totalBytes.count)
+    let prefixed = partial.take()
+    return try decodeMessage(in: prefixed, end: prefixed.count)
   }
 
   private func decodeMessage(in prefixed: Bytes, end: Int) throws(GRPCStatus) -> Bytes {
@@ -59,9 +59,7 @@ public struct GRPCMessageReader: Sendable {
     }
   }
 
-  public mutating func receive(
-    _ bytes: Bytes, into messages: inout [Bytes]
-  ) throws(GRPCStatus) {
+  public mutating func receive(_ bytes: Bytes, into messages: inout [Bytes]) throws(GRPCStatus) {
     var input = bytes
     while let message = try nextMessage(from: &input) { messages.append(message) }
   }

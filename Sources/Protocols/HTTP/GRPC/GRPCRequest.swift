@@ -34,8 +34,7 @@ public struct GRPCRequest: Equatable, Sendable {
     path = fields[FieldName.path] ?? Bytes()
     if let text = fields[FieldName.grpcTimeout] {
       guard let timeout = Self.nanoseconds(timeout: text) else {
-        let status = GRPCStatus(.internalError, "malformed grpc-timeout: \(text.text)")
-        throw .rejected(status)
+        throw .rejected(GRPCStatus(.internalError, "malformed grpc-timeout: \(text.text)"))
       }
       timeoutNanoseconds = timeout
     } else {

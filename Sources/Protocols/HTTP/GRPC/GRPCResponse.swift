@@ -10,23 +10,21 @@ extension HTTP2Connection {
     sendTrailers(stream: stream, encoded: GRPCResponse.okBlock)
   }
 
-  /// Call once, before the first message.
+  /// Sends the headers of a gRPC response. Call it once, before the first message.
   public mutating func sendResponseHeaders(stream: UInt32) {
     sendHeaders(stream: stream, encoded: GRPCResponse.headersBlock, endStream: false)
   }
 
   /// Ends a call with trailers, or with a "Trailers-Only" response if no headers were sent.
   public mutating func sendStatus(stream: UInt32, _ status: GRPCStatus) {
-    if hasSentHeaders(stream: stream) {
-      if status == .ok {
-        sendTrailers(stream: stream, encoded: GRPCResponse.okBlock)
-      } else {
-        sendTrailers(stream: stream, status.trailers)
-      }
-    } else {
+    if !hasSentHeaders(stream: stream) {
       var fields = GRPCResponse.headers
       for field in status.trailers { fields.append(field.name, field.value) }
       sendHeaders(stream: stream, fields, endStream: true)
+    } else if status == .ok {
+      sendTrailers(stream: stream, encoded: GRPCResponse.okBlock)
+    } else {
+      sendTrailers(stream: stream, status.trailers)
     }
   }
 }

@@ -126,9 +126,7 @@ private struct HeaderBlockParser {
       fields: HeaderFields(fields), isValid: isValid, isTooLarge: isTooLarge)
   }
 
-  private mutating func append(
-    _ field: HeaderField, _ listBytesMax: Int
-  ) throws(HPACKError) {
+  private mutating func append(_ field: HeaderField, _ listBytesMax: Int) throws(HPACKError) {
     listBytes += field.name.count + field.value.count + 32
     guard listBytes <= 4 * listBytesMax else { throw .listTooLarge }
     guard listBytes > listBytesMax else { return fields.append(field) }
@@ -153,7 +151,7 @@ private struct HeaderBlockParser {
   ) throws(HPACKError) -> DynamicTable.Field {
     let index = try readInteger(prefixBits: prefixBits)
     let name: Bytes
-    var isValidField = true
+    var isValidField: Bool
     if index == 0 {
       name = try readString()
       isValidField = FieldSyntax.isValidName(name)

@@ -33,13 +33,7 @@ enum StaticTable {
   ]
 
   /// The lowest index of each name.
-  static let indexOfName: [Bytes: Int] = {
-    var indices: [Bytes: Int] = [:]
-    for (offset, field) in fields.enumerated() where indices[field.name] == nil {
-      indices[field.name] = offset + 1
-    }
-    return indices
-  }()
+  static let indexOfName = Dictionary(zip(fields.map(\.name), 1...), uniquingKeysWith: min)
 
   /// Returns the index of the field's name, and whether the value at that index also matches.
   static func index(of field: HeaderField) -> (index: Int, valueMatches: Bool)? {

@@ -45,7 +45,7 @@ public struct HTTP1Parser: Sendable {
     if case .startLine = state { headBytes == 0 } else { false }
   }
 
-  /// Input after `.failed` is ignored.
+  /// Parses received bytes and appends the resulting events. Input after `.failed` is ignored.
   public mutating func receive(_ bytes: Bytes, into events: inout [HTTP1Event]) {
     var input = bytes
     do throws(HTTP1Error) {
@@ -87,17 +87,15 @@ public struct HTTP1Parser: Sendable {
       guard let text = try readLine(&input) else { return }
       if text.isEmpty { try finishHead(&events) } else { try appendField(text) }
     case .length(let remaining):
-      readBody(remaining, from: &input, &events)
+      let rest = readBody(remaining, from: &input, &events)
+      if rest == 0 { finishMessage(&events) } else { state = .length(rest) }
     case .chunkSize:
       guard let text = try readLine(&input) else { return }
       let size = try parseChunkSize(text)
       headBytes = 0
       state = size == 0 ? .trailers : .chunk(size)
     case .chunk(let remaining):
-      let part = input.prefix(Int(clamping: remaining))
-      input = input.dropFirst(part.count)
-      events.append(.body(part))
-      let rest = remaining - UInt64(part.count)
+      let rest = readBody(remaining, from: &input, &events)
       state = rest == 0 ? .chunkEnd : .chunk(rest)
     case .chunkEnd:
       guard let text = try readLine(&input) else { return }
@@ -115,14 +113,14 @@ public struct HTTP1Parser: Sendable {
     }
   }
 
-  private mutating func readBody(
+  /// Moves up to `remaining` bytes into a `.body` event, and returns how many are still missing.
+  private func readBody(
     _ remaining: UInt64, from input: inout Bytes, _ events: inout [HTTP1Event]
-  ) {
+  ) -> UInt64 {
     let part = input.prefix(Int(clamping: remaining))
     input = input.dropFirst(part.count)
     events.append(.body(part))
-    let rest = remaining - UInt64(part.count)
-    if rest == 0 { finishMessage(&events) } else { state = .length(rest) }
+    return remaining - UInt64(part.count)
   }
 
   /// The next line without its CRLF, or nil while it is incomplete.
@@ -186,7 +184,7 @@ public struct HTTP1Parser: Sendable {
     case .server:
       let head = try HTTP1Syntax.parseRequestHead(first, section)
       events.append(.request(head))
-      try startBody(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
+      startBody(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
     case .client:
       let head = try HTTP1Syntax.parseResponseHead(first, section)
       guard head.status.rawValue >= 200 || head.status == .switchingProtocols else {
@@ -195,17 +193,15 @@ public struct HTTP1Parser: Sendable {
       }
       events.append(.response(head))
       // Bytes of the upgraded protocol are delivered as a body of unlimited length.
-      if head.status == .switchingProtocols { return try startBody(.untilClose, &events) }
+      if head.status == .switchingProtocols { return startBody(.untilClose, &events) }
       let isBodiless = nextResponseHasNoBody || head.status.forbidsBody
       nextResponseHasNoBody = false
       let framing = isBodiless ? .length(0) : try HTTP1Syntax.bodyFraming(section)
-      try startBody(framing ?? .untilClose, &events)
+      startBody(framing ?? .untilClose, &events)
     }
   }
 
-  private mutating func startBody(
-    _ framing: HTTP1BodyFraming, _ events: inout [HTTP1Event]
-  ) throws(HTTP1Error) {
+  private mutating func startBody(_ framing: HTTP1BodyFraming, _ events: inout [HTTP1Event]) {
     switch framing {
     case .length(0): finishMessage(&events)
     case .length(let length): state = .length(length)

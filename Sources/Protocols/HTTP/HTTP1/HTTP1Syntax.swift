@@ -9,7 +9,7 @@ enum HTTP1BodyFraming: Equatable {
 
 /// The grammar of start lines and fields (RFC 9112 §3-6).
 enum HTTP1Syntax {
-  /// Allocated once, because a literal allocates on each use.
+  /// Strings that are allocated once, because a literal allocates on each use.
   private enum CommonTokens {
     static let host = Bytes("host")
     static let expect = Bytes("expect")
@@ -59,11 +59,7 @@ enum HTTP1Syntax {
     guard let colon = line.firstOffset(where: { $0 == UInt8(ascii: ":") }),
       isToken(line.prefix(colon))
     else { throw .badField }
-    var start = colon + 1
-    var end = line.count
-    while start < end && (line[start] == 0x20 || line[start] == 0x09) { start += 1 }
-    while end > start && (line[end - 1] == 0x20 || line[end - 1] == 0x09) { end -= 1 }
-    let value = line[start..<end]
+    let value = trimmed(line.dropFirst(colon + 1))
     let control = value.firstOffset { $0 < 0x20 && $0 != 0x09 || $0 == 0x7F }
     guard control == nil else { throw .badField }
     return HeaderField(lowercased(line.prefix(colon)), value)
@@ -125,7 +121,7 @@ enum HTTP1Syntax {
     line.firstOffset(from: start) { $0 == 0x20 } ?? max(start, line.count)
   }
 
-  /// RFC 9110 §5.6.2.
+  /// Returns whether the text is a token of RFC 9110 §5.6.2.
   static func isToken(_ text: Bytes) -> Bool {
     !text.isEmpty && text.firstOffset { !isTokenByte($0) } == nil
   }

@@ -80,7 +80,7 @@ public enum HTTP1Writer {
 
   /// Replaces CR, LF and NUL with spaces to prevent header injection (RFC 9110 §5.5).
   private static func writeValue(_ value: Bytes, into buffer: inout ByteBuffer) {
-    guard value.hasBreak else { return buffer.write(value) }
+    guard value.firstOffset(where: isLineBreakOrNUL) != nil else { return buffer.write(value) }
     for offset in 0..<value.count {
       let byte = value[offset]
       buffer.write(isLineBreakOrNUL(byte) ? 0x20 : byte)
@@ -88,8 +88,4 @@ public enum HTTP1Writer {
   }
 }
 
-private func isLineBreakOrNUL(_ byte: UInt8) -> Bool { byte == 0 || byte == 0x0A || byte == 0x0D }
-
-extension Bytes {
-  fileprivate var hasBreak: Bool { firstOffset(where: isLineBreakOrNUL) != nil }
-}
+func isLineBreakOrNUL(_ byte: UInt8) -> Bool { byte == 0 || byte == 0x0A || byte == 0x0D }

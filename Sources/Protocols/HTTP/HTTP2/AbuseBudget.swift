@@ -9,9 +9,9 @@ struct AbuseBudget: Sendable {
     remaining = max
   }
 
-  mutating func trySpend(_ amount: Int = 1) -> Bool {
+  mutating func spend(_ amount: Int = 1, orThrow abuse: HTTP2Abuse) throws(HTTP2ConnectionError) {
     remaining -= amount
-    return remaining >= 0
+    guard remaining >= 0 else { throw .abuse(abuse) }
   }
 
   mutating func replenish(_ amount: Int) {

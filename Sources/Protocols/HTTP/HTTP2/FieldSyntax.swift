@@ -16,10 +16,6 @@ enum FieldSyntax {
   /// Whether the value has no NUL, CR or LF. The RFC also forbids a space at either end, but Go's
   /// clients send such values and its servers accept them.
   static func isValidValue(_ value: Bytes) -> Bool {
-    for offset in 0..<value.count {
-      let byte = value[offset]
-      if byte == 0 || byte == 0x0A || byte == 0x0D { return false }
-    }
-    return true
+    value.firstOffset(where: isLineBreakOrNUL) == nil
   }
 }

@@ -52,10 +52,14 @@ struct FrameHeader: Equatable {
 
   func has(_ flag: UInt8) -> Bool { flags & flag != 0 }
 
+  /// The error for a frame whose type is not allowed on its stream.
+  var streamError: HTTP2ConnectionError { .badStream(type: type, stream: stream) }
+  /// The error for a frame whose length is invalid for its type.
+  var sizeError: HTTP2ConnectionError { .badFrameSize(type: type, bytes: length) }
+
   func write(into buffer: inout ByteBuffer) {
     precondition(length < 1 << 24, "a frame's length has 24 bits")
-    let head =
-      UInt64(length) << 40 | UInt64(type) << 32 | UInt64(flags) << 24 | UInt64(stream >> 8)
+    let head = UInt64(length) << 40 | UInt64(type) << 32 | UInt64(flags) << 24 | UInt64(stream >> 8)
     buffer.write(bigEndian: head)
     buffer.write(UInt8(truncatingIfNeeded: stream))
   }

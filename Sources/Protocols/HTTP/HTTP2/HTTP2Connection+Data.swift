@@ -27,7 +27,7 @@ extension HTTP2Connection {
     _ header: FrameHeader, bodyBytes: Int
   ) throws(HTTP2ConnectionError) -> DataAdmission {
     let stream = header.stream
-    guard stream != 0 else { throw .badStream(type: header.type, stream: stream) }
+    guard stream != 0 else { throw header.streamError }
     guard header.length <= receiveWindow else { throw .flowControl }
     receiveWindow -= header.length
     uncredited += header.length
@@ -35,7 +35,7 @@ extension HTTP2Connection {
     let endStream = header.has(FrameFlags.endStream)
     if bodyBytes == 0 && !endStream { try spendControlBudget() }
     guard let slot = streams.findAndCacheSlot(stream) else {
-      guard !isIdle(stream) else { throw .badStream(type: header.type, stream: stream) }
+      guard !isIdle(stream) else { throw header.streamError }
       return .discarded(try receiveOnClosedStream(stream))
     }
     if streams[slot].isRemoteClosed {

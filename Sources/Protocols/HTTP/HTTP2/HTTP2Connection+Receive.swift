@@ -77,9 +77,7 @@ extension HTTP2Connection {
 
   /// Validates a frame header before its payload has arrived.
   private func validateFrameHeader(_ header: FrameHeader) throws(HTTP2ConnectionError) {
-    guard header.length <= limits.frameBytesMax else {
-      throw .frameTooLarge(bytes: header.length)
-    }
+    guard header.length <= limits.frameBytesMax else { throw .frameTooLarge(bytes: header.length) }
     if !hasReceivedSettings {
       guard header.type == FrameType.settings, !header.has(FrameFlags.ack) else {
         throw .badPreface
@@ -114,12 +112,8 @@ extension HTTP2Connection {
     }
   }
 
-  func requireBudget(_ hadEnough: Bool, _ abuse: HTTP2Abuse) throws(HTTP2ConnectionError) {
-    guard hadEnough else { throw .abuse(abuse) }
-  }
-
   mutating func spendControlBudget(_ amount: Int = 1) throws(HTTP2ConnectionError) {
-    try requireBudget(controlBudget.trySpend(amount), .controlFlood)
+    try controlBudget.spend(amount, orThrow: .controlFlood)
   }
 
   /// Whether `stream` has not been opened yet (RFC 9113 §5.1, idle).
@@ -129,13 +123,9 @@ extension HTTP2Connection {
   }
 
   /// The payload without padding (RFC 9113 §6.1, §6.2).
-  func unpadded(
-    _ header: FrameHeader, _ payload: Bytes
-  ) throws(HTTP2ConnectionError) -> Bytes {
+  func unpadded(_ header: FrameHeader, _ payload: Bytes) throws(HTTP2ConnectionError) -> Bytes {
     guard header.has(FrameFlags.padded) else { return payload }
-    guard !payload.isEmpty else {
-      throw .badFrameSize(type: header.type, bytes: header.length)
-    }
+    guard !payload.isEmpty else { throw header.sizeError }
     let padding = Int(payload[0])
     guard padding < payload.count else { throw .badPadding(stream: header.stream) }
     return payload[1..<payload.count - padding]
@@ -146,14 +136,12 @@ extension HTTP2Connection {
   private mutating func receivePriority(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    guard header.stream != 0 else { throw .badStream(type: header.type, stream: 0) }
+    guard header.stream != 0 else { throw header.streamError }
     try spendControlBudget()
     // Priorities are deprecated and ignored (RFC 9113 §5.3.2), but the frame size is still checked
     // (§6.3).
     guard payload.count == 5 else {
-      guard !isIdle(header.stream) else {
-        throw .badFrameSize(type: header.type, bytes: payload.count)
-      }
+      guard !isIdle(header.stream) else { throw header.sizeError }
       return try resetStreamWithError(header.stream, .frameSizeError)
     }
     return nil
@@ -162,17 +150,13 @@ extension HTTP2Connection {
   private mutating func receiveReset(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    guard payload.count == 4 else {
-      throw .badFrameSize(type: header.type, bytes: payload.count)
-    }
-    guard header.stream != 0, !isIdle(header.stream) else {
-      throw .badStream(type: header.type, stream: header.stream)
-    }
+    guard payload.count == 4 else { throw header.sizeError }
+    guard header.stream != 0, !isIdle(header.stream) else { throw header.streamError }
     guard let slot = streams.findAndCacheSlot(header.stream) else {
       try spendControlBudget()
       return nil
     }
-    if role == .server { try requireBudget(resetBudget.trySpend(), .rapidReset) }
+    if role == .server { try resetBudget.spend(orThrow: .rapidReset) }
     removeStream(slot)
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 0))
     return .reset(stream: header.stream, code)
@@ -181,11 +165,9 @@ extension HTTP2Connection {
   private mutating func receiveSettings(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    guard header.stream == 0 else { throw .badStream(type: header.type, stream: header.stream) }
+    guard header.stream == 0 else { throw header.streamError }
     let isAck = header.has(FrameFlags.ack)
-    guard payload.count % 6 == 0, !isAck || payload.isEmpty else {
-      throw .badFrameSize(type: header.type, bytes: payload.count)
-    }
+    guard payload.count % 6 == 0, !isAck || payload.isEmpty else { throw header.sizeError }
     hasReceivedSettings = true
     // SETTINGS can affect every stream, so it uses more of `controlBudget` than other control
     // frames.
@@ -227,10 +209,8 @@ extension HTTP2Connection {
   private mutating func receivePing(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    guard header.stream == 0 else { throw .badStream(type: header.type, stream: header.stream) }
-    guard payload.count == 8 else {
-      throw .badFrameSize(type: header.type, bytes: payload.count)
-    }
+    guard header.stream == 0 else { throw header.streamError }
+    guard payload.count == 8 else { throw header.sizeError }
     let opaque = UInt64(payload.bigEndian32(at: 0)) << 32 | UInt64(payload.bigEndian32(at: 4))
     try spendControlBudget()
     if header.has(FrameFlags.ack) { return .pong(opaque) }
@@ -242,10 +222,8 @@ extension HTTP2Connection {
   private mutating func receiveGoAway(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    guard header.stream == 0 else { throw .badStream(type: header.type, stream: header.stream) }
-    guard payload.count >= 8 else {
-      throw .badFrameSize(type: header.type, bytes: payload.count)
-    }
+    guard header.stream == 0 else { throw header.streamError }
+    guard payload.count >= 8 else { throw header.sizeError }
     try spendControlBudget()
     let last = payload.bigEndian32(at: 0) & 0x7FFF_FFFF
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 4))
@@ -263,9 +241,7 @@ extension HTTP2Connection {
   private mutating func receiveWindowUpdate(
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    guard payload.count == 4 else {
-      throw .badFrameSize(type: header.type, bytes: payload.count)
-    }
+    guard payload.count == 4 else { throw header.sizeError }
     if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControlBudget() }
     let increment = Int(payload.bigEndian32(at: 0) & 0x7FFF_FFFF)
     if header.stream == 0 {
@@ -275,9 +251,7 @@ extension HTTP2Connection {
       return nil
     }
     guard let slot = streams.findAndCacheSlot(header.stream) else {
-      guard !isIdle(header.stream) else {
-        throw .badStream(type: header.type, stream: header.stream)
-      }
+      guard !isIdle(header.stream) else { throw header.streamError }
       return nil
     }
     guard increment > 0 else { return try resetStreamWithError(header.stream, .protocolError) }

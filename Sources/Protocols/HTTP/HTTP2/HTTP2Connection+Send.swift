@@ -10,12 +10,11 @@ extension HTTP2Connection {
     else { return nil }
     let stream = nextStream
     nextStream += 2
-    _ = streams.insert(
-      stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
+    _ = addStream(stream)
     return stream
   }
 
-  /// Must precede any data.
+  /// Sends the header section of a stream. Call it once, before sending any data.
   public mutating func sendHeaders(stream: UInt32, _ fields: HeaderFields, endStream: Bool) {
     sendHeaders(stream: stream, encoded: HPACKEncoder.encode(fields), endStream: endStream)
   }

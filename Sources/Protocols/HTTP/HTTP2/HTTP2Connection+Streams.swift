@@ -5,17 +5,11 @@ extension HTTP2Connection {
     _ header: FrameHeader, _ payload: Bytes
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     // Client streams have odd IDs, and a server never opens a stream.
-    guard header.stream & 1 == 1 else {
-      throw .badStream(type: header.type, stream: header.stream)
-    }
-    if role == .client && isIdle(header.stream) {
-      throw .badStream(type: header.type, stream: header.stream)
-    }
+    guard header.stream & 1 == 1 else { throw header.streamError }
+    if role == .client && isIdle(header.stream) { throw header.streamError }
     var block = try unpadded(header, payload)
     if header.has(FrameFlags.priority) {
-      guard block.count >= 5 else {
-        throw .badFrameSize(type: header.type, bytes: payload.count)
-      }
+      guard block.count >= 5 else { throw header.sizeError }
       block = block.dropFirst(5)
     }
     let endStream = header.has(FrameFlags.endStream)
@@ -52,15 +46,9 @@ extension HTTP2Connection {
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     // Decode even if the stream is rejected, to keep the HPACK table in sync (§4.3).
     let section: HPACKDecoder.HeaderSection
-    do throws(HPACKError) {
-      section = try decoder.decode(block)
-    } catch {
-      throw .compression(error)
-    }
+    do { section = try decoder.decode(block) } catch { throw .compression(error) }
     if let slot = streams.findAndCacheSlot(stream) {
-      if streams[slot].isRemoteClosed {
-        return try resetStreamWithError(stream, .streamClosed)
-      }
+      if streams[slot].isRemoteClosed { return try resetStreamWithError(stream, .streamClosed) }
       // Oversized trailers or response headers can only be reported with a reset.
       if section.isTooLarge { return try resetStreamWithError(stream, .enhanceYourCalm) }
       if streams[slot].hasReceivedHeaders {
@@ -85,8 +73,7 @@ extension HTTP2Connection {
     guard validation.isWellFormed, !isLengthMismatch else {
       return try resetStreamWithError(stream, .protocolError)
     }
-    let slot = streams.insert(
-      stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
+    let slot = addStream(stream)
     streams[slot].hasReceivedHeaders = true
     streams[slot].contentRemaining = validation.contentLength
     if endStream { closeRemoteSide(slot) }
@@ -97,15 +84,20 @@ extension HTTP2Connection {
     -> HeaderValidator.ValidationResult
   {
     if let lastRequest, lastRequest.section == section { return lastRequest.verdict }
-    let validate = HeaderValidator.validateRequest(section)
-    lastRequest = (section, validate)
-    return validate
+    let result = HeaderValidator.validateRequest(section)
+    lastRequest = (section, result)
+    return result
+  }
+
+  /// Adds a stream with the initial flow-control windows, and returns its slot in `streams`.
+  mutating func addStream(_ stream: UInt32) -> Int {
+    streams.insert(
+      stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
   }
 
   /// Keeps the stream open so that the server can send an error response (RFC 9113 §10.5.1).
   private mutating func rejectOversizedHeaders(_ stream: UInt32, endStream: Bool) -> HTTP2Event {
-    let slot = streams.insert(
-      stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
+    let slot = addStream(stream)
     streams[slot].hasReceivedHeaders = true
     if endStream { closeRemoteSide(slot) }
     return .oversizedHeaders(stream: stream, endStream: endStream)
@@ -156,7 +148,7 @@ extension HTTP2Connection {
   mutating func resetStreamWithError(
     _ stream: UInt32, _ code: HTTP2ErrorCode
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    try requireBudget(streamErrorBudget.trySpend(), .streamErrors)
+    try streamErrorBudget.spend(orThrow: .streamErrors)
     try checkOutputFlood()
     let slot = streams.findAndCacheSlot(stream)
     writeReset(stream: stream, code)

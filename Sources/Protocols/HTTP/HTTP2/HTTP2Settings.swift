@@ -21,52 +21,35 @@ public struct HTTP2Settings: Equatable, Sendable {
   static let frameBytesIdentifier: UInt16 = 5
   static let headerListIdentifier: UInt16 = 6
 
-  /// Unknown identifiers are ignored.
+  /// Validates and stores one received setting. Unknown identifiers are ignored.
   mutating func apply(identifier: UInt16, value: UInt32) throws(HTTP2ConnectionError) {
     switch identifier {
-    case Self.headerTableIdentifier:
-      headerTableBytes = value
-    case Self.enablePushIdentifier:
-      guard value <= 1 else { throw .badSetting(identifier: identifier, value: value) }
-      enablePush = value == 1
-    case Self.concurrentStreamsIdentifier:
-      concurrentStreamsMax = value
-    case Self.initialWindowIdentifier:
-      guard value <= 0x7FFF_FFFF else { throw .badSetting(identifier: identifier, value: value) }
-      initialWindow = value
-    case Self.frameBytesIdentifier:
-      guard (16_384...16_777_215).contains(value) else {
-        throw .badSetting(identifier: identifier, value: value)
-      }
+    case Self.headerTableIdentifier: headerTableBytes = value
+    case Self.enablePushIdentifier where value <= 1: enablePush = value == 1
+    case Self.concurrentStreamsIdentifier: concurrentStreamsMax = value
+    case Self.initialWindowIdentifier where value <= 0x7FFF_FFFF: initialWindow = value
+    case Self.frameBytesIdentifier where (16_384...16_777_215).contains(value):
       frameBytesMax = value
-    case Self.headerListIdentifier:
-      headerListBytesMax = value
-    default:
-      break
+    case Self.headerListIdentifier: headerListBytesMax = value
+    case Self.enablePushIdentifier, Self.initialWindowIdentifier, Self.frameBytesIdentifier:
+      throw .badSetting(identifier: identifier, value: value)
+    default: break
     }
   }
 
   /// The settings that differ from the defaults, ordered by identifier.
   var changed: [(identifier: UInt16, value: UInt32)] {
-    let initial = HTTP2Settings()
-    var list: [(identifier: UInt16, value: UInt32)] = []
-    if headerTableBytes != initial.headerTableBytes {
-      list.append((Self.headerTableIdentifier, headerTableBytes))
-    }
-    if !enablePush { list.append((Self.enablePushIdentifier, 0)) }
-    if concurrentStreamsMax != initial.concurrentStreamsMax {
-      list.append((Self.concurrentStreamsIdentifier, concurrentStreamsMax))
-    }
-    if initialWindow != initial.initialWindow {
-      list.append((Self.initialWindowIdentifier, initialWindow))
-    }
-    if frameBytesMax != initial.frameBytesMax {
-      list.append((Self.frameBytesIdentifier, frameBytesMax))
-    }
-    if headerListBytesMax != initial.headerListBytesMax {
-      list.append((Self.headerListIdentifier, headerListBytesMax))
-    }
-    return list
+    zip(all, HTTP2Settings().all).filter { $0.value != $1.value }.map(\.0)
+  }
+
+  private var all: [(identifier: UInt16, value: UInt32)] {
+    [
+      (Self.headerTableIdentifier, headerTableBytes),
+      (Self.enablePushIdentifier, enablePush ? 1 : 0),
+      (Self.concurrentStreamsIdentifier, concurrentStreamsMax),
+      (Self.initialWindowIdentifier, initialWindow), (Self.frameBytesIdentifier, frameBytesMax),
+      (Self.headerListIdentifier, headerListBytesMax),
+    ]
   }
 }
 

@@ -34,7 +34,7 @@ struct HTTP2Stream: Sendable {
   var hasSentHeaders = false
   /// END_STREAM is in the output.
   var isLocalClosed = false
-  /// Whether the owner has ended the local side, so nothing more may be sent.
+  /// Whether the caller has ended the local side, so nothing more may be sent.
   var isEnded = false
   /// Bytes that we may still send: negative after the peer shrank its initial window.
   var sendWindow = 0
@@ -76,13 +76,8 @@ struct HTTP2StreamTable: Sendable {
   }
 
   mutating func insert(_ id: UInt32, sendWindow: Int, receiveWindow: Int) -> Int {
-    let slot: Int
-    if let reused = free.popLast() {
-      slot = reused
-    } else {
-      slot = slots.count
-      slots.append(HTTP2Stream())
-    }
+    let slot = free.popLast() ?? slots.count
+    if slot == slots.count { slots.append(HTTP2Stream()) }
     slots[slot].id = id
     slots[slot].sendWindow = sendWindow
     slots[slot].receiveWindow = receiveWindow

@@ -40,11 +40,8 @@ enum HeaderValidator {
   }
 
   static func areValidTrailers(_ section: HPACKDecoder.HeaderSection) -> Bool {
-    guard section.isValid else { return false }
-    for field in section.fields {
-      if field.name[0] == UInt8(ascii: ":") || isConnectionSpecific(field) { return false }
-    }
-    return true
+    section.isValid
+      && !section.fields.contains { $0.name[0] == UInt8(ascii: ":") || isConnectionSpecific($0) }
   }
 
   /// The position of each pseudo-header field in its section.
@@ -97,9 +94,7 @@ enum HeaderValidator {
       if isConnectionSpecific(field) { return nil }
       if field.name.count == 14 && field.name == FieldName.contentLength {
         guard let value = parseDecimal(field.value), length.value == nil || length.value == value
-        else {
-          return nil
-        }
+        else { return nil }
         length.value = value
       }
     }

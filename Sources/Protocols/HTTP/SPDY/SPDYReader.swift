@@ -77,16 +77,13 @@ public struct SPDYReader: Sendable {
     } catch {
       throw .compression(error)
     }
-    do {
-      return try HeaderBlock.decode(block)
-    } catch {
-      throw .frameTooShort
-    }
+    guard let fields = try? HeaderBlock.decode(block) else { throw .frameTooShort }
+    return fields
   }
 
   private static func uint32(_ index: Int, of bytes: Bytes) throws(SPDYError) -> UInt32 {
     guard bytes.count >= 4 * index + 4 else { throw .frameTooShort }
-    return (0..<4).reduce(0) { $0 << 8 | UInt32(bytes[4 * index + $1]) }
+    return bytes.bigEndian32(at: 4 * index)
   }
 }
 

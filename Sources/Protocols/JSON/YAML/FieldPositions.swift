@@ -100,9 +100,7 @@ public struct FieldPositions: Sendable {
     }
   }
 
-  private func member(
-    of node: Int, named name: Substring
-  ) -> (node: Int, position: TextPosition)? {
+  private func member(of node: Int, named name: Substring) -> (node: Int, position: TextPosition)? {
     let found = nodes[node].members.last { $0.name.utf8.elementsEqual(name.utf8) }
     return found.map { ($0.node, $0.position) }
   }

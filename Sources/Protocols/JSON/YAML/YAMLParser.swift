@@ -77,14 +77,10 @@ struct YAMLParser {
     duplicateKeys = []
     values = 0
     let location = token.position
-    let value: ParsedValue
-    switch token.content {
-    case .documentStart, .documentEnd, .streamEnd: value = try makeScalar(.null, at: location)
-    default: value = try parseNode(.block)
-    }
+    let isEmpty = [.documentStart, .documentEnd, .streamEnd].contains(token.content)
+    let value = isEmpty ? try makeScalar(.null, at: location) : try parseNode(.block)
     positions.root = value.node
-    return YAMLDocument(
-      value: value.json, positions: positions, duplicateKeys: duplicateKeys)
+    return YAMLDocument(value: value.json, positions: positions, duplicateKeys: duplicateKeys)
   }
 
   // MARK: - Tokens
@@ -206,10 +202,8 @@ struct YAMLParser {
         options.dialect == .compose && tag == nil && !resolved.isNull
         && resolved.text() != text.lowercased()
       return try makeScalar(staysString ? .string(text) : resolved, at: start)
-    case .flowSequenceStart, .blockSequenceStart, .blockEntry:
-      guard context.allows(token.content) else { break }
-      try enterCollection()
-    case .flowMappingStart, .blockMappingStart:
+    case .flowSequenceStart, .blockSequenceStart, .blockEntry, .flowMappingStart,
+      .blockMappingStart:
       guard context.allows(token.content) else { break }
       try enterCollection()
     default: break
@@ -265,12 +259,8 @@ struct YAMLParser {
     var sequence = SequenceInProgress(node: addPositionNode(at: start))
     next += 1
     while !consume(.flowSequenceEnd) {
-      if token.content == .key {
-        // `[a: b]` holds a mapping of one key.
-        try add(parseFlowPair(), to: &sequence)
-      } else {
-        try add(parseNode(.flow), to: &sequence)
-      }
+      // `[a: b]` holds a mapping of one key.
+      try add(token.content == .key ? parseFlowPair() : parseNode(.flow), to: &sequence)
       if consume(.flowSequenceEnd) { break }
       guard consume(.flowEntry) else {
         throw unexpectedTokenError("',' or ']' to close the '[' on line \(start.line)")
@@ -319,20 +309,9 @@ struct YAMLParser {
     while consume(.key) {
       let location = token.position
       let keyToken = token.content
-      let key =
-        switch token.content {
-        case .key, .value, .blockEnd: try makeScalar(.null, at: location)
-        default: try parseNode(.blockMapping)
-        }
-      let value: ParsedValue
-      if consume(.value) {
-        switch token.content {
-        case .key, .value, .blockEnd: value = try makeScalar(.null, at: location)
-        default: value = try parseNode(.blockMapping)
-        }
-      } else {
-        value = try makeScalar(.null, at: location)
-      }
+      let key = isBlockNodeEnd ? try makeScalar(.null, at: location) : try parseNode(.blockMapping)
+      let hasValue = consume(.value) && !isBlockNodeEnd
+      let value = hasValue ? try parseNode(.blockMapping) : try makeScalar(.null, at: location)
       try addMember(key, keyToken: keyToken, at: location, value, to: &mapping)
     }
     guard consume(.blockEnd) else { throw unexpectedTokenError("a key or the end of the mapping") }
@@ -362,6 +341,13 @@ struct YAMLParser {
     let hasValue = consume(.value) && !isFlowEnd
     let value = hasValue ? try parseNode(.flow) : try makeScalar(.null, at: location)
     try addMember(key, keyToken: keyToken, at: location, value, to: &mapping)
+  }
+
+  private var isBlockNodeEnd: Bool {
+    switch token.content {
+    case .key, .value, .blockEnd: true
+    default: false
+    }
   }
 
   private var isFlowEnd: Bool {

@@ -89,7 +89,7 @@ extension YAMLScanner {
         throw makeError(.unterminated("a quoted string", from: location))
       }
       if isBlank() || isLineBreak() {
-        try scanQuotedWhitespace(of: quote, into: &content)
+        scanQuotedWhitespace(into: &content)
       } else if peekByte() == quote {
         guard quote == UInt8(ascii: "'"), peekByte(1) == quote else { break }
         content.append(quote)
@@ -106,9 +106,7 @@ extension YAMLScanner {
     append(.scalar(String(decoding: content, as: UTF8.self), isPlain: false), at: location)
   }
 
-  private mutating func scanQuotedWhitespace(
-    of quote: UInt8, into content: inout [UInt8]
-  ) throws(YAMLError) {
+  private mutating func scanQuotedWhitespace(into content: inout [UInt8]) {
     var blanks: [UInt8] = []
     var breaks = 0
     while !isAtEnd, isBlank() || isLineBreak(), !isDocumentMark {
@@ -168,13 +166,13 @@ extension YAMLScanner {
   /// Scans a `\x`, `\u` or `\U` escape. Two `\u` escapes may form a surrogate pair, as in JSON.
   private mutating func scanHexEscape(_ digits: Int) throws(YAMLError) -> Unicode.Scalar {
     let location = position
-    let first = try parseHexDigits(digits, at: 2, location)
+    let first = try parseHexDigits(digits, at: location)
     advance(2 + digits)
     if let scalar = Unicode.Scalar(first) { return scalar }
     guard digits == 4, (0xD800..<0xDC00).contains(first), peekByte() == UInt8(ascii: "\\"),
       peekByte(1) == UInt8(ascii: "u")
     else { throw makeError(.badEscape, at: location) }
-    let second = try parseHexDigits(4, at: 2, location)
+    let second = try parseHexDigits(4, at: location)
     guard (0xDC00...0xDFFF).contains(second),
       let scalar = Unicode.Scalar(0x10000 + (first - 0xD800) << 10 + (second - 0xDC00))
     else { throw makeError(.badEscape, at: location) }
@@ -182,13 +180,12 @@ extension YAMLScanner {
     return scalar
   }
 
-  private func parseHexDigits(
-    _ digits: Int, at ahead: Int, _ location: TextPosition
-  ) throws(YAMLError) -> UInt32 {
+  /// Reads the digits after the backslash and the letter of an escape, without advancing.
+  private func parseHexDigits(_ digits: Int, at location: TextPosition) throws(YAMLError) -> UInt32
+  {
     var value: UInt32 = 0
     for index in 0..<digits {
-      let digit = Character(Unicode.Scalar(peekByte(ahead + index)))
-      guard digit.isASCII, let nibble = digit.hexDigitValue else {
+      guard let nibble = peekByte(2 + index).hexDigitValue else {
         throw makeError(.badEscape, at: location)
       }
       value = value << 4 | UInt32(nibble)
@@ -208,11 +205,12 @@ extension YAMLScanner {
     advance()
     let (chomping, explicitIndentation) = try scanBlockHeader()
     var breaks: [UInt8] = []
-    var indentation = explicitIndentation.map { max(indent, 0) + $0 } ?? 0
-    if explicitIndentation == nil {
-      indentation = try findIndentation(&breaks)
-    } else {
+    let indentation: Int
+    if let explicitIndentation {
+      indentation = max(indent, 0) + explicitIndentation
       try scanEmptyLines(indentation, &breaks)
+    } else {
+      indentation = try findIndentation(&breaks)
     }
     var content: [UInt8] = []
     var lineBreak: [UInt8] = []

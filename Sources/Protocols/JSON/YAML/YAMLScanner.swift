@@ -1,3 +1,5 @@
+import Base
+
 /// Splits a YAML text into tokens.
 ///
 /// Indentation opens and closes blocks. A key is recognized only at the `:` that follows it, so
@@ -215,17 +217,20 @@ struct YAMLScanner {
     }
   }
 
-  private mutating func scanEnd() throws(YAMLError) {
+  /// Closes all blocks. Throws if a flow collection or a required key is incomplete.
+  private mutating func closeDocument() throws(YAMLError) {
     if let start = flowStarts.last { throw makeError(.unterminated("'[' or '{'", from: start)) }
     closeBlocks(to: -1)
     try removePossibleKey()
+  }
+
+  private mutating func scanEnd() throws(YAMLError) {
+    try closeDocument()
     append(.streamEnd, at: position)
   }
 
   private mutating func scanDocumentMark() throws(YAMLError) {
-    if let start = flowStarts.last { throw makeError(.unterminated("'[' or '{'", from: start)) }
-    closeBlocks(to: -1)
-    try removePossibleKey()
+    try closeDocument()
     isKeyAllowed = false
     append(peekByte() == UInt8(ascii: "-") ? .documentStart : .documentEnd, at: position)
     advance(3)
@@ -233,9 +238,7 @@ struct YAMLScanner {
 
   /// Closes the blocks of the previous file, whose last line may lack a line break.
   private mutating func scanFileStart() throws(YAMLError) {
-    if let start = flowStarts.last { throw makeError(.unterminated("'[' or '{'", from: start)) }
-    closeBlocks(to: -1)
-    try removePossibleKey()
+    try closeDocument()
     isKeyAllowed = true
     append(.documentEnd, at: position)
     offset += 3
@@ -244,8 +247,7 @@ struct YAMLScanner {
 
   private mutating func scanDirective() throws(YAMLError) {
     if flowDepth > 0 { throw makeError(.notAllowedHere("a directive")) }
-    closeBlocks(to: -1)
-    try removePossibleKey()
+    try closeDocument()
     isKeyAllowed = false
     let location = position
     let start = offset
@@ -359,12 +361,7 @@ struct YAMLScanner {
 
   /// Whether the byte is allowed in an anchor name, as in YAML 1.1 parsers.
   private func isAnchorNameByte(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-      UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-      true
-    default: false
-    }
+    byte.isLetterOrDigit || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "_")
   }
 
   /// Scans up to white space or a flow indicator.

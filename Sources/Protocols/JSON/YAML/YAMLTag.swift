@@ -3,10 +3,7 @@ import Base
 /// The tags of the YAML core schema (YAML 1.2.2 chapter 10), and the resolution of plain scalars.
 enum YAMLTag: String {
   case text = "string"
-  case integer = "integer"
-  case float = "float"
-  case boolean = "boolean"
-  case null = "null"
+  case integer, float, boolean, null
   case binary = "base64 string"
   /// `!` or any non-core tag. A scalar with this tag is always a string.
   case other = "string or collection"

@@ -9,8 +9,7 @@ extension JSONValue {
     return buffer.take().text
   }
 
-  /// `isFirst` means that the value starts on the current line, after `- ` or at the start of the
-  /// text.
+  /// Writes the value. With `isFirst`, it starts on the current line, such as after `- `.
   private func writeYAML(into buffer: inout ByteBuffer, level: Int, isFirst: Bool) {
     guard level < Self.indentedLevelsMax else {
       if !isFirst { buffer.writeIndentation(level) }
@@ -173,9 +172,8 @@ extension String {
     guard let first = utf8.first, first < UInt8(ascii: ":"), first >= UInt8(ascii: "+") else {
       return false
     }
-    return utf8.allSatisfy { byte in
-      (UInt8(ascii: "0")...UInt8(ascii: ":")).contains(byte) || "-+._TtZz ".utf8.contains(byte)
-    } && utf8.contains { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+    return utf8.allSatisfy { $0.isDigit || ":-+._TtZz ".utf8.contains($0) }
+      && utf8.contains(where: \.isDigit)
   }
 
   /// Whether the string has several lines that a block scalar preserves exactly.

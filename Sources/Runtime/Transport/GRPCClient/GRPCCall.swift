@@ -46,7 +46,6 @@ public final class GRPCCall {
   weak var connection: GRPCClientConnection?
   private(set) var isEnded = false
   private(set) var wasSent = false
-  var hasOpened = false
   var httpStatus: Bytes?
   var reader: GRPCMessageReader
   var deadline: Instant?
@@ -94,7 +93,7 @@ public final class GRPCCall {
     connection.scheduleFlush()
   }
 
-  /// `.ended(.cancelled)` is delivered immediately.
+  /// Cancels the call. Its handler receives `.ended(.cancelled)` immediately.
   public func cancel() {
     loop.preconditionOnLoop()
     end(.cancelled, resetting: true)
@@ -118,7 +117,7 @@ public final class GRPCCall {
     connection.scheduleFlush()
   }
 
-  // MARK: - From the connection
+  // MARK: - Called by the connection
 
   /// Starts the call on a new stream and sends the pending messages.
   func start(on connection: GRPCClientConnection, stream: UInt32) {
@@ -146,8 +145,7 @@ public final class GRPCCall {
   func end(_ error: GRPCCallError?, resetting: Bool = false) {
     guard !isEnded else { return }
     isEnded = true
-    if let timer { loop.cancel(timer) }
-    timer = nil
+    if let timer = timer.take() { loop.cancel(timer) }
     pendingMessages.removeAll()
     let connection = connection
     self.connection = nil

@@ -50,16 +50,12 @@ public final class GRPCClient {
   }
 
   public var isConnected: Bool {
-    if case .connected = state { return true }
-    return false
+    if case .connected = state { true } else { false }
   }
 
-  /// Starts a call. `handler` runs on the loop, never synchronously from this method.
-  ///
-  /// - Parameters: - path: `/package.Service/Method`. - metadata: additional header fields, with
-  ///   lowercase names. - timeout: the time from now, including connecting; the remainder is sent
-  ///   to the server. - handler: receives every event of the call.
-  /// - Returns: the call, for sending messages.
+  /// Starts a call to `/package.Service/Method`. `handler` runs on the loop, never within this
+  /// method. `metadata` has lowercase names. `timeout` includes connecting, and the server is told
+  /// what remains of it.
   public func startCall(
     _ path: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
     handler: @escaping (GRPCCallEvent) -> Void
@@ -85,16 +81,12 @@ public final class GRPCClient {
       switch event {
       case .opened, .writable: break
       case .message(let message): response = message
-      case .ended(let error):
-        if let error {
-          completion(.failure(error))
-        } else if let response {
-          completion(.success(response))
-        } else {
-          let status = GRPCStatus(
-            .internalError, "the server returned status OK without a response message")
-          completion(.failure(.status(status)))
-        }
+      case .ended(let error?): completion(.failure(error))
+      case .ended(nil):
+        if let response { return completion(.success(response)) }
+        let status = GRPCStatus(
+          .internalError, "the server returned status OK without a response message")
+        completion(.failure(.status(status)))
       }
     }
     call.send(request)
@@ -117,7 +109,7 @@ public final class GRPCClient {
 
   // MARK: - Connection
 
-  private func startWaitingCalls() {
+  func startWaitingCalls() {
     while let call = waiting.first, call.isEnded { _ = waiting.popFirst() }
     guard !waiting.isEmpty else { return }
     switch state {
@@ -126,11 +118,7 @@ public final class GRPCClient {
     case .idle: dial()
     case .connected(let connection):
       while let call = waiting.first {
-        guard !call.isEnded else {
-          _ = waiting.popFirst()
-          continue
-        }
-        guard connection.start(call) else { return }
+        guard call.isEnded || connection.start(call) else { return }
         _ = waiting.popFirst()
       }
     }
@@ -168,21 +156,14 @@ public final class GRPCClient {
   private func failWaitingCalls(_ error: GRPCCallError) {
     // Empty the queue first, so that calls started by the handlers do not fail too but use a new
     // connection.
-    var failed = Deque<GRPCCall>()
-    swap(&failed, &waiting)
+    var failed = exchange(&waiting, with: Deque())
     while let call = failed.popFirst() { call.end(error) }
   }
 
   /// Fails the waiting calls after a connection ended before the server sent any data.
   func handshakeFailed(on connection: GRPCClientConnection, _ error: DialError) {
     guard case .connected(let current) = state, current === connection else { return }
-    state = .idle
-    failWaitingCalls(.unreachable(error))
-  }
-
-  /// Called when the server has sent its first data, or a stream has ended.
-  func streamsBecameAvailable(_ connection: GRPCClientConnection) {
-    startWaitingCalls()
+    dialFailed(error)
   }
 
   func detach(_ connection: GRPCClientConnection) {

@@ -34,14 +34,12 @@ final class GRPCClientConnection: ChannelDelegate {
   private var firstByteTimer: LoopTimer?
   private var hasReceivedData = false
 
-  /// Allocated once, because a literal allocates on each use.
+  // Allocated once, because a literal allocates on each use.
   private static let statusOK: Bytes = "200"
 
-  private enum HeaderCacheLimits {
-    /// The maximum number of cached header blocks. It exceeds the method count of any service, and
-    /// limits memory if a caller uses arbitrary paths.
-    static let sharedBlocks = 64
-  }
+  /// The maximum number of cached header blocks. It exceeds the method count of any service, and
+  /// limits memory if a caller uses arbitrary paths.
+  private static let sharedBlocksMax = 64
 
   init(client: GRPCClient) {
     self.client = client
@@ -83,7 +81,7 @@ final class GRPCClientConnection: ChannelDelegate {
     if let known = sharedBlocks[path] { return known }
     let block = HPACKEncoder.encode(
       GRPCRequest.headers(path: path, authority: authority, scheme: scheme))
-    if sharedBlocks.count < HeaderCacheLimits.sharedBlocks { sharedBlocks[path] = block }
+    if sharedBlocks.count < Self.sharedBlocksMax { sharedBlocks[path] = block }
     return block
   }
 
@@ -108,7 +106,7 @@ final class GRPCClientConnection: ChannelDelegate {
       http2.reset(stream: stream, .cancel)
       if http2.hasOutput { scheduleFlush() }
     }
-    client?.streamsBecameAvailable(self)
+    client?.startWaitingCalls()
   }
 
   func close() {
@@ -139,9 +137,8 @@ final class GRPCClientConnection: ChannelDelegate {
     lastReceived = loop.now
     if !hasReceivedData {
       hasReceivedData = true
-      if let firstByteTimer { loop.cancel(firstByteTimer) }
-      firstByteTimer = nil
-      client?.streamsBecameAvailable(self)
+      if let timer = firstByteTimer.take() { loop.cancel(timer) }
+      client?.startWaitingCalls()
     }
     pingedAt = nil
     if loop.now - lastReplenished >= .seconds(1) {
@@ -174,8 +171,7 @@ final class GRPCClientConnection: ChannelDelegate {
     channel = nil
     keepAlive?.cancel()
     keepAlive = nil
-    if let firstByteTimer { loop.cancel(firstByteTimer) }
-    firstByteTimer = nil
+    if let timer = firstByteTimer.take() { loop.cancel(timer) }
     client?.detach(self)
     // End the calls in the order in which they started.
     for (_, call) in calls.sorted(by: { $0.key < $1.key }) { call.end(.lost(loss)) }
@@ -226,7 +222,6 @@ final class GRPCClientConnection: ChannelDelegate {
       guard let call = calls[stream] else { return }
       call.httpStatus = fields[FieldName.status]
       if endStream { return end(call, GRPCStatus(trailers: fields, httpStatus: call.httpStatus)) }
-      call.hasOpened = true
       call.emit(.opened)
     case .data(let stream, let bytes, let endStream):
       guard let call = calls[stream] else { return }

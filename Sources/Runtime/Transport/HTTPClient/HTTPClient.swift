@@ -145,9 +145,8 @@ public struct HTTPClient: Sendable {
     completion: @escaping (Outcome) -> Void
   ) {
     let authority = "\(Endpoint(host: server.name, port: server.endpoint.port))"
-    let request = request.withDefaultHost(
-      authority.removingSuffix(settings.tls == nil ? ":80" : ":443").map { String($0) } ?? authority
-    )
+    let defaultPort = settings.tls == nil ? ":80" : ":443"
+    let request = request.withDefaultHost(authority.removingSuffix(defaultPort) ?? authority)
     let deadline = Machine.now() + timeout
     func attemptRequest(over reused: HTTPConnection?) {
       let connection = reused ?? connect(to: server)

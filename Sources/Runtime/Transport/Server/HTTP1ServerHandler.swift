@@ -107,11 +107,8 @@ final class HTTP1ServerHandler {
   /// Called when the connection is no longer congested.
   func handleWritable() {
     guard case .responding(let response) = state else { return }
-    switch response.body {
-    case .none: break
-    case .chunks, .untilClose:
-      connection.server.delegate?.requestWritable(on: connection.streamID(response.stream))
-    }
+    guard response.body != .none else { return }
+    connection.server.delegate?.requestWritable(on: connection.streamID(response.stream))
   }
 
   private var bodyBytesMax: Int {
@@ -223,19 +220,14 @@ final class HTTP1ServerHandler {
   }
 
   func drain() {
-    switch state {
-    case .reading where readingSince == nil: connection.close()
-    case .reading, .body, .responding, .closing: break
-    }
+    if case .reading = state, readingSince == nil { connection.close() }
   }
 
   // MARK: - Sending
 
   private func activeResponse(to stream: UInt32) -> ResponseState? {
-    guard case .responding(let activeResponse) = state, activeResponse.stream == stream else {
-      return nil
-    }
-    return activeResponse
+    guard case .responding(let response) = state, response.stream == stream else { return nil }
+    return response
   }
 
   func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {

@@ -66,8 +66,7 @@ extension HTTP2ServerHandler {
   /// Rejects a request with a server-generated response, and discards the rest of it.
   func reject(_ stream: UInt32, _ status: StatusCode, _ rejection: HTTPRejection?) {
     let content = rejection ?? HTTPRejection(status)
-    var fields: HeaderFields = [":status": Bytes(String(status.rawValue))]
-    for field in content.fields { fields.append(field) }
+    var fields = Self.responseHeaders(status, content.fields)
     fields.append("content-length", Bytes(String(content.body.count)))
     http2.discardRemainingRequest(stream: stream)
     http2.sendHeaders(stream: stream, fields, endStream: content.body.isEmpty)
@@ -77,8 +76,7 @@ extension HTTP2ServerHandler {
   func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {
     guard case .responding(let isHead) = requests[stream] else { return }
     requests[stream] = nil
-    var all: HeaderFields = [":status": Bytes(String(status.rawValue))]
-    for field in fields { all.append(field) }
+    var all = Self.responseHeaders(status, fields)
     if !status.forbidsBody { all.append("content-length", Bytes(String(body.count))) }
     // The response to HEAD has no body, but has the content length of GET (RFC 9110 section 9.3.2).
     let isEmpty = body.isEmpty || isHead
@@ -88,9 +86,12 @@ extension HTTP2ServerHandler {
 
   func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
     guard case .responding = requests[stream] else { return }
-    var all: HeaderFields = [":status": Bytes(String(status.rawValue))]
-    for field in fields { all.append(field) }
-    http2.sendHeaders(stream: stream, all, endStream: false)
+    http2.sendHeaders(stream: stream, Self.responseHeaders(status, fields), endStream: false)
+  }
+
+  private static func responseHeaders(_ status: StatusCode, _ fields: HeaderFields) -> HeaderFields
+  {
+    HeaderFields([HeaderField(FieldName.status, Bytes(String(status.rawValue)))] + fields)
   }
 
   func sendBody(_ bytes: Bytes, isLast: Bool, on stream: UInt32) {

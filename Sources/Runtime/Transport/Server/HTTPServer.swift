@@ -46,10 +46,7 @@ public struct HTTPRequest: Sendable {
   public let peer: HTTPPeer
 
   public var path: Bytes {
-    for offset in 0..<target.count where target[offset] == UInt8(ascii: "?") {
-      return target.prefix(offset)
-    }
-    return target
+    target.prefix(target.firstOffset { $0 == UInt8(ascii: "?") } ?? target.count)
   }
 
   /// Whether this is `OPTIONS *`, which the server handles itself.
@@ -166,7 +163,7 @@ public struct HTTPServerLimits: Sendable {
   public var bodyBytesMax = 2 << 20
   /// Replaces `bodyBytesMax` for HTTP/1.1 clients, by the common name of their certificate.
   public var bodyBytesMaxByClient: [String: Int] = [:]
-  /// etcd uses `--max-request-bytes` + 512 KiB.
+  /// The size limit of a gRPC message. etcd uses `--max-request-bytes` + 512 KiB.
   public var messageBytesMax = Limits.requestBytesMax + (512 << 10)
   /// The maximum total size of incomplete messages and bodies on one connection.
   public var bufferedBytesMax = 64 << 20
@@ -215,10 +212,8 @@ public final class HTTPServer {
     }
   }
 
-  private enum Intervals {
-    /// How often deadlines and idle connections are checked, and abuse budgets are refilled.
-    static let sweepInterval = Duration.seconds(1)
-  }
+  /// How often deadlines and idle connections are checked, and abuse budgets are refilled.
+  private static let sweepInterval = Duration.seconds(1)
 
   /// The server does not retain its delegate. `firstConnection` keeps the connection IDs of several
   /// servers in one process distinct.
@@ -259,9 +254,7 @@ public final class HTTPServer {
     listeners.append(listener)
     // One timer for all connections is cheaper than one per connection.
     if sweepTimer == nil {
-      sweepTimer = loop.scheduleRepeating(every: Intervals.sweepInterval) { [self] in
-        checkTimeouts()
-      }
+      sweepTimer = loop.scheduleRepeating(every: Self.sweepInterval) { [self] in checkTimeouts() }
     }
     return listener.address
   }
@@ -310,17 +303,15 @@ public final class HTTPServer {
     }
     let number = nextConnection
     nextConnection += 1
-    let connection: ServerConnection
     do {
-      connection = try ServerConnection(
+      let connection = try ServerConnection(
         socket, from: peer, settings, number: number, server: self)
+      metrics.connectionsAccepted += 1
+      connections[number] = connection
     } catch {
       metrics.connectionsRejected += 1
       logger.warn("failed to set up an incoming connection", ["peer": peer, "reason": "\(error)"])
-      return
     }
-    metrics.connectionsAccepted += 1
-    connections[number] = connection
   }
 
   private func recordDescriptorShortage() {
@@ -340,7 +331,7 @@ public final class HTTPServer {
   private func checkTimeouts() {
     while let first = deadlines.first, first.instant <= loop.now {
       _ = deadlines.popFirst()
-      connections[first.stream.connection]?.handleDeadlineExceeded(first.stream.stream)
+      withHTTP2Handler(of: first.stream) { $0.handleDeadlineExceeded(first.stream.stream) }
     }
     for number in connections.keys { connections[number]?.checkTimeouts() }
   }
@@ -351,35 +342,39 @@ public final class HTTPServer {
 
   // MARK: - gRPC responses
 
+  private func withHTTP2Handler(of stream: HTTPStreamID, _ body: (HTTP2ServerHandler) -> Void) {
+    connections[stream.connection]?.withHandler(http1: { _ in }, http2: body)
+  }
+
   /// Sends the complete response of a unary call: the headers, the message and status OK.
   public func sendUnaryResponse(_ message: Bytes, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendUnaryResponse(message, on: stream.stream)
+    withHTTP2Handler(of: stream) { $0.sendUnaryResponse(message, on: stream.stream) }
   }
 
   /// Sends a message on a stream, preceded by the headers if they were not sent yet.
   public func sendMessage(_ message: Bytes, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendMessage(message, on: stream.stream)
+    withHTTP2Handler(of: stream) { $0.sendMessage(message, on: stream.stream) }
   }
 
   /// Starts a message whose bytes are sent with `sendMessagePart`. Nothing else may be sent on the
   /// stream until the message is complete.
   public func startMessage(byteCount: UInt32, on stream: HTTPStreamID) {
-    connections[stream.connection]?.startMessage(byteCount: byteCount, on: stream.stream)
+    withHTTP2Handler(of: stream) { $0.startMessage(byteCount: byteCount, on: stream.stream) }
   }
 
   /// Sends the next bytes of the message that `startMessage` announced.
   public func sendMessagePart(_ part: Bytes, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendMessagePart(part, on: stream.stream)
+    withHTTP2Handler(of: stream) { $0.sendMessagePart(part, on: stream.stream) }
   }
 
   /// Sends a stream's headers before its first message, so that the client knows that the stream is
   /// established.
   public func sendCallHeaders(on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendCallHeaders(on: stream.stream)
+    withHTTP2Handler(of: stream) { $0.sendCallHeaders(on: stream.stream) }
   }
 
   public func sendStatus(_ status: GRPCStatus, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendStatus(status, on: stream.stream)
+    withHTTP2Handler(of: stream) { $0.sendStatus(status, on: stream.stream) }
   }
 
   /// Whether the call's unsent output exceeded its high watermark, so `callWritable` will follow.
@@ -399,11 +394,11 @@ public final class HTTPServer {
 
   /// Keeps the client from sending more than one window on this call, until `resumeWindowUpdates`.
   public func pauseWindowUpdates(on stream: HTTPStreamID) {
-    connections[stream.connection]?.pauseWindowUpdates(stream.stream)
+    withHTTP2Handler(of: stream) { $0.http2.pauseWindowUpdates(stream: stream.stream) }
   }
 
   public func resumeWindowUpdates(on stream: HTTPStreamID) {
-    connections[stream.connection]?.resumeWindowUpdates(stream.stream)
+    withHTTP2Handler(of: stream) { $0.http2.resumeWindowUpdates(stream: stream.stream) }
   }
 
   /// Ends a call or a request without a response.
@@ -418,7 +413,9 @@ public final class HTTPServer {
     _ status: StatusCode, _ fields: HeaderFields = HeaderFields(), body: Bytes = Bytes(),
     on stream: HTTPStreamID
   ) {
-    connections[stream.connection]?.respond(status, fields, body, on: stream.stream)
+    connections[stream.connection]?.withHandler(
+      http1: { $0.respond(status, fields, body, on: stream.stream) },
+      http2: { $0.respond(status, fields, body, on: stream.stream) })
   }
 
   /// Responds to an HTTP/1.1 request with 101 and transfers its connection to `delegate`, which
@@ -440,10 +437,14 @@ public final class HTTPServer {
 
   /// Sends the head of a response whose body follows through `sendBody`.
   public func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendHead(status, fields, on: stream.stream)
+    connections[stream.connection]?.withHandler(
+      http1: { $0.sendHead(status, fields, on: stream.stream) },
+      http2: { $0.sendHead(status, fields, on: stream.stream) })
   }
 
   public func sendBody(_ bytes: Bytes, isLast: Bool, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendBody(bytes, isLast: isLast, on: stream.stream)
+    connections[stream.connection]?.withHandler(
+      http1: { $0.sendBody(bytes, isLast: isLast, on: stream.stream) },
+      http2: { $0.sendBody(bytes, isLast: isLast, on: stream.stream) })
   }
 }

@@ -53,8 +53,7 @@ final class ServerConnection: Channel {
   }
 
   var isClosed: Bool {
-    if case .closed = state { return true }
-    return false
+    if case .closed = state { true } else { false }
   }
 
   // MARK: - The channel's events
@@ -153,7 +152,7 @@ final class ServerConnection: Channel {
     }
   }
 
-  // MARK: - Housekeeping
+  // MARK: - Timeouts and shutdown
 
   func checkTimeouts() {
     let now = server.loop.now
@@ -167,12 +166,6 @@ final class ServerConnection: Channel {
       scheduleFlush()
     case .switched, .closed: break
     }
-  }
-
-  func handleDeadlineExceeded(_ stream: UInt32) {
-    guard case .http2(let handler) = state else { return }
-    handler.handleDeadlineExceeded(stream)
-    scheduleFlush()
   }
 
   func disableKeepAlive() {
@@ -239,34 +232,15 @@ final class ServerConnection: Channel {
     HTTPStreamID(connection: number, stream: stream)
   }
 
-  private func withHTTP2Handler(_ body: (HTTP2ServerHandler) -> Void) {
-    guard case .http2(let handler) = state else { return }
-    body(handler)
-    scheduleFlush()
-  }
-
-  func sendUnaryResponse(_ message: Bytes, on stream: UInt32) {
-    withHTTP2Handler { $0.sendUnaryResponse(message, on: stream) }
-  }
-
-  func sendMessage(_ message: Bytes, on stream: UInt32) {
-    withHTTP2Handler { $0.sendMessage(message, on: stream) }
-  }
-
-  func startMessage(byteCount: UInt32, on stream: UInt32) {
-    withHTTP2Handler { $0.startMessage(byteCount: byteCount, on: stream) }
-  }
-
-  func sendMessagePart(_ part: Bytes, on stream: UInt32) {
-    withHTTP2Handler { $0.sendMessagePart(part, on: stream) }
-  }
-
-  func sendCallHeaders(on stream: UInt32) {
-    withHTTP2Handler { $0.sendCallHeaders(on: stream) }
-  }
-
-  func sendStatus(_ status: GRPCStatus, on stream: UInt32) {
-    withHTTP2Handler { $0.sendStatus(status, on: stream) }
+  /// Calls the closure for the connection's protocol, if any. HTTP/2 output is flushed afterwards.
+  func withHandler(http1: (HTTP1ServerHandler) -> Void, http2: (HTTP2ServerHandler) -> Void) {
+    switch state {
+    case .http1(let handler): http1(handler)
+    case .http2(let handler):
+      http2(handler)
+      scheduleFlush()
+    case .opening, .sniffing, .switched, .closed: break
+    }
   }
 
   func isCongested(_ stream: UInt32) -> Bool {
@@ -291,32 +265,8 @@ final class ServerConnection: Channel {
     return StreamProgress(pendingBytes: pendingBytes(stream), acknowledgedCount: acknowledged ?? 0)
   }
 
-  func pauseWindowUpdates(_ stream: UInt32) {
-    withHTTP2Handler { $0.http2.pauseWindowUpdates(stream: stream) }
-  }
-
-  func resumeWindowUpdates(_ stream: UInt32) {
-    withHTTP2Handler { $0.http2.resumeWindowUpdates(stream: stream) }
-  }
-
   func reset(_ stream: UInt32, _ code: HTTP2ErrorCode) {
-    switch state {
-    case .http2(let handler):
-      handler.reset(stream, code)
-      scheduleFlush()
-    case .http1(let handler): handler.reset(stream)
-    case .opening, .sniffing, .switched, .closed: break
-    }
-  }
-
-  func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {
-    switch state {
-    case .http2(let handler):
-      handler.respond(status, fields, body, on: stream)
-      scheduleFlush()
-    case .http1(let handler): handler.respond(status, fields, body, on: stream)
-    case .opening, .sniffing, .switched, .closed: break
-    }
+    withHandler(http1: { $0.reset(stream) }, http2: { $0.reset(stream, code) })
   }
 
   func cancelOnEOF(_ stream: UInt32) {
@@ -336,23 +286,4 @@ final class ServerConnection: Channel {
     return true
   }
 
-  func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
-    switch state {
-    case .http2(let handler):
-      handler.sendHead(status, fields, on: stream)
-      scheduleFlush()
-    case .http1(let handler): handler.sendHead(status, fields, on: stream)
-    case .opening, .sniffing, .switched, .closed: break
-    }
-  }
-
-  func sendBody(_ bytes: Bytes, isLast: Bool, on stream: UInt32) {
-    switch state {
-    case .http2(let handler):
-      handler.sendBody(bytes, isLast: isLast, on: stream)
-      scheduleFlush()
-    case .http1(let handler): handler.sendBody(bytes, isLast: isLast, on: stream)
-    case .opening, .sniffing, .switched, .closed: break
-    }
-  }
 }
