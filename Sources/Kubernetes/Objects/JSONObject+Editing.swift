@@ -36,9 +36,30 @@ extension JSONValue {
   public static func strings(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
 
   public static func number(_ number: Int64) -> JSONValue { .number(JSONNumber(number)) }
-}
 
-extension JSONValue {
+  /// Replaces each array element or member value for which `replacement` returns a value. Returns
+  /// nil if none is replaced, which avoids a copy.
+  func replacingChildren(_ replacement: (JSONValue) -> JSONValue?) -> JSONValue? {
+    var isChanged = false
+    switch self {
+    case .array(var elements):
+      for index in elements.indices {
+        guard let value = replacement(elements[index]) else { continue }
+        elements[index] = value
+        isChanged = true
+      }
+      return isChanged ? .array(elements) : nil
+    case .object(var object):
+      for member in object.members {
+        guard let value = replacement(member.value) else { continue }
+        object[member.name] = value
+        isChanged = true
+      }
+      return isChanged ? .object(object) : nil
+    case .null, .bool, .number, .string: return nil
+    }
+  }
+
   /// The value with the members of all objects sorted by name, as Go writes maps.
   public var sorted: JSONValue {
     switch self {

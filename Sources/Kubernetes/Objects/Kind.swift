@@ -34,9 +34,7 @@ public struct Kind: Sendable {
     }
   }
 
-  public init(
-    group: String, version: String, name: String, plural: String, isNamespaced: Bool
-  ) {
+  public init(group: String, version: String, name: String, plural: String, isNamespaced: Bool) {
     storage = Storage(group, version, name, plural, isNamespaced, isCustom: false)
   }
 
@@ -63,7 +61,7 @@ public struct Kind: Sendable {
 
   public var isCustom: Bool { storage.isCustom }
 
-  /// The definition is stored here to avoid a table lookup.
+  /// The served version of a CustomResourceDefinition, stored here to avoid a table lookup.
   public var definition: (any KindDefinition)? { storage.definition }
 
   /// The directory of the kind's objects under `/registry/`: `pods`, or `cert-manager.io/issuers`
@@ -79,7 +77,7 @@ public struct Kind: Sendable {
 /// Describes one version of a custom kind. The only conforming type is in the registry.
 public protocol KindDefinition: AnyObject, Sendable {}
 
-/// Two kinds are equal if they share a collection, because versions are views of the same object.
+/// Kinds that differ only in their version are equal, because they name the same stored objects.
 extension Kind: Hashable, Comparable {
   public static func == (left: Kind, right: Kind) -> Bool {
     left.storage === right.storage

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// An amount of a resource (apimachinery resource.Quantity): a number and a decimal (`n u m k M G T
@@ -40,8 +41,7 @@ public struct Quantity: Sendable {
   /// Returns nil if the text is invalid or the value exceeds 10^29. A binary value is capped at
   /// 2^63 - 1, as in Kubernetes.
   public init?(_ text: String) {
-    guard let parts = QuantityTextParts(text) else { return nil }
-    guard let magnitude = parts.nanos else { return nil }
+    guard let parts = QuantityTextParts(text), let magnitude = parts.nanos else { return nil }
     let isTiny = magnitude > 0 && magnitude < Self.nanosPerUnit
     self.init(
       nanos: parts.isNegative ? -magnitude : magnitude,
@@ -65,6 +65,9 @@ public struct Quantity: Sendable {
 
   /// The value in billionths, clamped to Int64.
   public var nanoValue: Int64 { Int64(clamping: nanos) }
+
+  /// The value in billionths as decimal digits, which is the same for equal quantities.
+  var plainText: String { String(nanos) }
 
   public var isZero: Bool { nanos == 0 }
   public var isNegative: Bool { nanos < 0 }
@@ -93,8 +96,7 @@ public struct Quantity: Sendable {
   }
 
   private func dividedAwayFromZero(by divisor: Int128) -> Int64 {
-    let quotient = nanos / divisor + (nanos % divisor).signum()
-    return Int64(clamping: quotient)
+    Int64(clamping: nanos / divisor + (nanos % divisor).signum())
   }
 }
 
@@ -103,11 +105,6 @@ extension Quantity: Hashable, Comparable {
   public static func == (left: Quantity, right: Quantity) -> Bool { left.nanos == right.nanos }
   public static func < (left: Quantity, right: Quantity) -> Bool { left.nanos < right.nanos }
   public func hash(into hasher: inout Hasher) { hasher.combine(nanos) }
-}
-
-extension Quantity {
-  /// The value in billionths as decimal digits, which is the same for equal quantities.
-  var plainText: String { String(nanos) }
 }
 
 // MARK: - Printing
@@ -177,7 +174,7 @@ private struct QuantityTextParts {
       let byte = bytes[offset]
       if byte == UInt8(ascii: "."), !seenPoint {
         seenPoint = true
-      } else if byte >= UInt8(ascii: "0"), byte <= UInt8(ascii: "9") {
+      } else if byte.isDigit {
         let (product, overflow) = mantissa.multipliedReportingOverflow(by: 10)
         let (sum, sumOverflow) = product.addingReportingOverflow(Int128(byte - UInt8(ascii: "0")))
         guard !overflow, !sumOverflow else { return nil }

@@ -117,10 +117,17 @@ public struct ResourceTable: Sendable {
 }
 
 extension Resource {
-  /// `name` must be lowercase.
+  /// Returns whether a lowercase name is the resource's plural, singular, short name or kind.
   fileprivate func isNamed(_ name: String) -> Bool {
     kind.plural == name || singular == name || shortNames.contains(name)
       || kind.name.lowercased() == name
+  }
+
+  /// The storage version of the resource's kind, or nil if Keelson does not store it.
+  public var storedKind: Kind? {
+    if isStored { return kind }
+    guard let stored = Kind.stored(plural: kind.plural), stored == kind else { return nil }
+    return stored
   }
 }
 
@@ -147,23 +154,12 @@ extension ResourceTable {
     self.init(resources)
   }
 
-  /// If several resources have the same name, the first one takes precedence.
+  /// Creates a table. If several resources have the same name, the first one takes precedence.
   public init(_ resources: [Resource]) {
     self.resources = resources
     byPlural = Dictionary(grouping: resources) { $0.kind.plural }
   }
-}
 
-extension Resource {
-  /// The storage version of the resource's kind, or nil if Keelson does not store it.
-  public var storedKind: Kind? {
-    if isStored { return kind }
-    guard let stored = Kind.stored(plural: kind.plural), stored == kind else { return nil }
-    return stored
-  }
-}
-
-extension ResourceTable {
   /// Returns the resource that is served under `/apis/<group>/<version>/<plural>`.
   public func resource(group: String, version: String, plural: String) -> Resource? {
     byPlural[plural]?.first { $0.kind.group == group && $0.kind.version == version }

@@ -58,9 +58,7 @@ public struct ResourceAmounts: Hashable, Sendable {
     byName[name] ?? 0
   }
 
-  private mutating func combine(
-    with other: ResourceAmounts, _ operation: (Int64, Int64) -> Int64
-  ) {
+  private mutating func combine(with other: ResourceAmounts, _ operation: (Int64, Int64) -> Int64) {
     cpuMilli = operation(cpuMilli, other.cpuMilli)
     memoryBytes = operation(memoryBytes, other.memoryBytes)
     ephemeralStorageBytes = operation(ephemeralStorageBytes, other.ephemeralStorageBytes)

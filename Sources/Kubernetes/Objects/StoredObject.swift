@@ -11,7 +11,7 @@ public final class StoredObject: Sendable {
   public let modRevision: Int64
   /// The ID of the key's lease, or 0 if it has none.
   public let lease: Int64
-  /// The raw value that `json` was parsed from, or nil if no consumer needs it. A record under
+  /// The raw value that `json` was parsed from, or nil if no consumer needs it. A value under
   /// `/network/` is not JSON, and has only these bytes.
   public let value: Bytes?
   private let state: State
@@ -44,9 +44,7 @@ public final class StoredObject: Sendable {
     retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {
     guard let text = LazyObjectText(value, at: key, retainsTree: retainsTree, sharing: subtrees)
-    else {
-      return nil
-    }
+    else { return nil }
     (self.key, keyBytes) = (key, key.bytes)
     self.value = value
     self.createRevision = createRevision

@@ -15,8 +15,7 @@ struct TypeChecker {
   private static let typeSizeMax = 200
   private static let typeNames: Set = [
     "null_type", "bool", "int", "uint", "double", "string", "bytes", "type", "list", "map",
-    "optional_type",
-    "google.protobuf.Duration", "google.protobuf.Timestamp",
+    "optional_type", "google.protobuf.Duration", "google.protobuf.Timestamp",
   ]
 
   init(variables: [String: CELType], library: FunctionLibrary) {
@@ -88,7 +87,7 @@ struct TypeChecker {
       ? TypedNode(.constant(.type(name)), .type) : nil
   }
 
-  /// A field of an optional value is optional too.
+  /// Checks `operand.name`. A field of an optional value is optional too.
   mutating func checkFieldSelection(
     _ name: String, of operand: TypedNode, _ use: TypedNode.FieldAccessKind, at offset: Int
   ) -> TypedNode {
@@ -130,7 +129,8 @@ struct TypeChecker {
     return TypedNode(.map(checked), .map(keyType ?? .dyn, valueType ?? .dyn))
   }
 
-  /// A structure is a map at run time. Its fields are checked when the result is used.
+  /// Checks `Name{field: value}`, which is a map at run time. Its fields are checked when the
+  /// result is used.
   private mutating func checkStructure(
     _ name: String, _ fields: [(key: SyntaxNode, SyntaxNode.Element)], at offset: Int
   ) -> TypedNode {
@@ -144,7 +144,7 @@ struct TypeChecker {
     return TypedNode(.map(checked), .object(name: name, fields: [:]))
   }
 
-  /// `common` is the type of the elements so far.
+  /// Checks an element of a list or map, and updates `common`, the type of the elements so far.
   private mutating func checkElement(_ element: SyntaxNode.Element, joining common: inout CELType?)
     -> TypedNode.Element
   {

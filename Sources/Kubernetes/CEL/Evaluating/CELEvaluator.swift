@@ -1,5 +1,5 @@
-/// One evaluation of an expression. Each step is charged before it runs, so the budget limits time
-/// and memory.
+/// Evaluates one expression. The cost of each operation is subtracted from the budget before it
+/// runs, so the budget limits time and memory.
 struct CELEvaluator {
   private let variables: [String: Value]
   private(set) var budget: UInt64
@@ -68,11 +68,7 @@ struct CELEvaluator {
   }
 
   mutating func boolResult(of term: TypedNode) -> Result<Bool, CELRuntimeError> {
-    do {
-      return .success(try boolValue(of: term))
-    } catch {
-      return .failure(error)
-    }
+    do { return .success(try boolValue(of: term)) } catch { return .failure(error) }
   }
 
   private mutating func selectField(
@@ -93,13 +89,10 @@ struct CELEvaluator {
   {
     var arguments: [Value] = []
     for operand in operands { arguments.append(try value(of: operand)) }
-    guard
-      let overload = overloads.first(where: {
-        zip($0.parameters, arguments).allSatisfy { $0.matchesValue($1) }
-      })
-    else {
-      throw .noOverload
+    let overload = overloads.first {
+      zip($0.parameters, arguments).allSatisfy { $0.matchesValue($1) }
     }
+    guard let overload else { throw .noOverload }
     let sizes = arguments.map(\.size)
     try chargeCost(max(1, overload.cost(sizes) + (overload.runtimeCost?(arguments) ?? 0)))
     return try overload.body(Arguments(values: arguments))

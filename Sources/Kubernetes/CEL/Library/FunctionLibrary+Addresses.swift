@@ -105,7 +105,8 @@ extension FunctionLibrary {
     }
     addParser("ip", test: "isIP", IPAddressValue.init)
     addParser("cidr", test: "isCIDR", CIDRValue.init)
-    addWithRuntimeCost("ip.isCanonical", [.string], .bool) { arguments throws(CELRuntimeError) in
+    addFunction("ip.isCanonical", [.string], .bool, runtimeCost: Self.scanCost) {
+      arguments throws(CELRuntimeError) in
       .bool(try IPAddressValue(arguments.stringValue(0)).description == arguments.stringValue(0))
     }
     for type in [ip, cidr] {

@@ -1,7 +1,7 @@
 import Base
 
 extension FunctionLibrary {
-  /// Overflow is an error, except for doubles.
+  /// Adds `+`, `-`, `*`, `/` and `%`. Overflow is an error, except for doubles.
   mutating func addArithmeticOperators() {
     for type in [CELType.int, .uint] {
       addIntegerOperator("_+_", [type, type], type) { $0 + $1 }
@@ -24,17 +24,13 @@ extension FunctionLibrary {
       try Value(-arguments.int128Value(0), as: .int)
     }
     addFunction("-_", [.double], .double) { .double(-$0.doubleValue(0)) }
-    addFunction("_+_", [.double, .double], .double) {
-      .double($0.doubleValue(0) + $0.doubleValue(1))
-    }
-    addFunction("_-_", [.double, .double], .double) {
-      .double($0.doubleValue(0) - $0.doubleValue(1))
-    }
-    addFunction("_*_", [.double, .double], .double) {
-      .double($0.doubleValue(0) * $0.doubleValue(1))
-    }
-    addFunction("_/_", [.double, .double], .double) {
-      .double($0.doubleValue(0) / $0.doubleValue(1))
+    let doubleOperators: [(String, @Sendable (Double, Double) -> Double)] = [
+      ("_+_", { $0 + $1 }), ("_-_", { $0 - $1 }), ("_*_", { $0 * $1 }), ("_/_", { $0 / $1 }),
+    ]
+    for (name, calculate) in doubleOperators {
+      addFunction(name, [.double, .double], .double) {
+        .double(calculate($0.doubleValue(0), $0.doubleValue(1)))
+      }
     }
 
     addIntegerOperator("_+_", [.duration, .duration], .duration) { $0 + $1 }
@@ -53,15 +49,13 @@ extension FunctionLibrary {
     addFunction("_+_", [.bytes, .bytes], .bytes, cost: concatenationCost, resultSize: .sum) {
       .bytes(Bytes(joining: [$0.bytesValue(0), $0.bytesValue(1)]))
     }
-    var lists = Overload(
-      parameters: [.list(.first), .list(.first)], result: .list(.first), resultSize: .sum
-    ) {
-      .list($0.listValue(0).concatenated(with: $0.listItems(1)))
-    }
     // Charge for the copy only at run time. Kubernetes estimates a cost of 1, because it joins
     // lists without copying them.
-    lists.runtimeCost = { (($0[0].size + $0[1].size) / 10).rounded(.down) }
-    addOverload("_+_", lists)
+    let copyCost: Overload.ValueCost = { (($0[0].size + $0[1].size) / 10).rounded(.down) }
+    let list = CELType.list(.first)
+    addFunction("_+_", [list, list], list, runtimeCost: copyCost, resultSize: .sum) {
+      .list($0.listValue(0).concatenated(with: $0.listItems(1)))
+    }
   }
 
   private mutating func addIntegerOperator(

@@ -84,27 +84,16 @@ extension FunctionLibrary {
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizerFunctions() {
-    addQueryBuilderFunction(".path", from: InitialStage.self, to: PathStage.self) { $0.path = $1 }
-    addQueryBuilderFunction(".group", from: InitialStage.self, to: GroupStage.self) {
-      $0.group = $1
-    }
-    addQueryBuilderFunction(".resource", from: GroupStage.self, to: ResourceStage.self) {
-      $0.resource = $1
-    }
-    addQueryBuilderFunction(".subresource", from: ResourceStage.self, to: ResourceStage.self) {
-      $0.subresource = $1
-    }
-    addQueryBuilderFunction(".namespace", from: ResourceStage.self, to: ResourceStage.self) {
-      $0.namespace = $1
-    }
-    addQueryBuilderFunction(".name", from: ResourceStage.self, to: ResourceStage.self) {
-      $0.name = $1
-    }
-    // RBAC never grants permissions based on selectors, so these two functions cannot change a
-    // decision.
-    for name in [".fieldSelector", ".labelSelector"] {
-      addQueryBuilderFunction(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
-    }
+    let (initial, resource) = (InitialStage.self, ResourceStage.self)
+    addQueryMethod(".path", from: initial, to: PathStage.self) { $0.path = $1 }
+    addQueryMethod(".group", from: initial, to: GroupStage.self) { $0.group = $1 }
+    addQueryMethod(".resource", from: GroupStage.self, to: resource) { $0.resource = $1 }
+    addQueryMethod(".subresource", from: resource, to: resource) { $0.subresource = $1 }
+    addQueryMethod(".namespace", from: resource, to: resource) { $0.namespace = $1 }
+    addQueryMethod(".name", from: resource, to: resource) { $0.name = $1 }
+    // RBAC never grants permissions based on selectors, so they cannot change a decision.
+    addQueryMethod(".fieldSelector", from: resource, to: resource) { _, _ in }
+    addQueryMethod(".labelSelector", from: resource, to: resource) { _, _ in }
     addFunction(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
       var query = AuthorizerQuery()
       query.account = .init(namespace: arguments.stringValue(1), name: arguments.stringValue(2))
@@ -119,12 +108,12 @@ extension FunctionLibrary {
     addFunction(".reason", [AuthorizationDecision.type], .string) {
       Value($0.opaqueValue(0, AuthorizationDecision.self).allowReason ?? "")
     }
-    // Decisions use an in-memory view, so they cannot fail.
+    // Decisions use cached RBAC objects, so they cannot fail.
     addFunction(".errored", [AuthorizationDecision.type], .bool) { _ in .bool(false) }
     addFunction(".error", [AuthorizationDecision.type], .string) { _ in Value("") }
   }
 
-  private mutating func addQueryBuilderFunction<From: QueryStage, To: QueryStage>(
+  private mutating func addQueryMethod<From: QueryStage, To: QueryStage>(
     _ name: String, from: From.Type, to: To.Type,
     _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {

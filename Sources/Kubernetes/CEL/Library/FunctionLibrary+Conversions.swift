@@ -49,13 +49,7 @@ extension FunctionLibrary {
       // An out-of-range number is an error, but "inf" is not.
       Double(text).flatMap { $0.isInfinite && text.contains(where: \.isNumber) ? nil : .double($0) }
     }
-    addStringConversion(.bool) { text in
-      let spellings = [
-        true: ["1", "t", "T", "true", "TRUE", "True"],
-        false: ["0", "f", "F", "false", "FALSE", "False"],
-      ]
-      return spellings.first { $1.contains(text) }.map { .bool($0.key) }
-    }
+    addStringConversion(.bool) { Bool(goText: $0).map(Value.bool) }
     addStringConversion(.timestamp, errorMessage: "invalid timestamp argument") {
       Timestamp($0).map(Value.timestamp)
     }
@@ -63,7 +57,7 @@ extension FunctionLibrary {
       .duration, errorMessage: "invalid duration argument", Value.init(goDuration:))
   }
 
-  /// A constant is converted at compile time.
+  /// Adds a conversion from a string to `type`. A constant is converted at compile time.
   private mutating func addStringConversion(
     _ type: CELType, errorMessage: String? = nil, _ parse: @escaping @Sendable (String) -> Value?
   ) {
@@ -74,15 +68,14 @@ extension FunctionLibrary {
       }
       return value
     }
-    var overload = Overload(parameters: [.string], result: type) {
-      arguments throws(CELRuntimeError) in try convert(arguments[0])
-    }
-    overload.runtimeCost = { ($0[0].size / 100).rounded(.down) }
-    overload.specializer = .init(argument: 0, errorMessage: errorMessage) {
+    let specializer = Overload.Specializer(argument: 0, errorMessage: errorMessage) {
       constant throws(CELRuntimeError) in
       let value = try convert(constant)
       return { _ in value }
     }
-    addOverload("\(type)", overload)
+    addFunction(
+      "\(type)", [.string], type, runtimeCost: { ($0[0].size / 100).rounded(.down) },
+      specializer: specializer
+    ) { arguments throws(CELRuntimeError) in try convert(arguments[0]) }
   }
 }

@@ -106,11 +106,10 @@ extension FunctionLibrary {
       try Self.sortedByKey(
         arguments.listItems(0).map { Arguments(values: [$0]).listItems(0) }.map { ($0[0], $0[1]) })
     }
-    var range = Overload(parameters: [.int], result: .list(.int)) {
+    let rangeCost: Overload.ValueCost = { max(0, Double(Arguments(values: $0).intValue(0))) }
+    addFunction("lists.range", [.int], .list(.int), runtimeCost: rangeCost) {
       Value((0..<max(0, $0.intValue(0))).map(Value.int))
     }
-    range.runtimeCost = { max(0, Double(Arguments(values: $0).intValue(0))) }
-    addOverload("lists.range", range)
   }
 
   private static func flattened(_ items: [Value], _ depth: Int64) -> [Value] {

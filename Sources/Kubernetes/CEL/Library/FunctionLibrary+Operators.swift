@@ -36,30 +36,26 @@ extension FunctionLibrary {
         ("_[?_]", container, .optional(.first)), ("_[?_]", .optional(container), .optional(.first)),
       ]
       for (name, operand, result) in forms {
-        var index = Overload(parameters: [operand, key], result: result, resultSize: .itemOfFirst) {
+        // A long key must be hashed, which the Kubernetes estimate omits.
+        let hashCost: Overload.ValueCost = { ($0[1].size / 100).rounded(.down) }
+        addFunction(name, [operand, key], result, runtimeCost: hashCost, resultSize: .itemOfFirst) {
           arguments throws(CELRuntimeError) in
           try arguments[0].element(at: arguments[1], isOptional: name == "_[?_]")
         }
-        // A long key must be hashed, which the Kubernetes estimate omits.
-        index.runtimeCost = { ($0[1].size / 100).rounded(.down) }
-        addOverload(name, index)
       }
     }
     addFunction("@in", [.first, .list(.first)], .bool, cost: { $0[1] }) {
       .bool($0.listItems(1).contains(where: $0[0].equals))
     }
-    var hasKey = Overload(parameters: [.first, .map(.first, .second)], result: .bool) {
+    let keyCost: Overload.ValueCost = { ($0[0].size / 100).rounded(.down) }
+    addFunction("@in", [.first, .map(.first, .second)], .bool, runtimeCost: keyCost) {
       .bool($0.mapValue(1)[$0[0]] != nil)
     }
-    hasKey.runtimeCost = { ($0[0].size / 100).rounded(.down) }
-    addOverload("@in", hasKey)
     for name in ["size", ".size"] {
-      var stringSize = Overload(parameters: [.string], result: .int) {
+      // The Kubernetes estimate is 1, regardless of the string's length.
+      addFunction(name, [.string], .int, runtimeCost: { ($0[0].size / 1000).rounded(.down) }) {
         .int(Int64($0.bytesValue(0).scalarCount))
       }
-      // The Kubernetes estimate is 1, regardless of the string's length.
-      stringSize.runtimeCost = { ($0[0].size / 1000).rounded(.down) }
-      addOverload(name, stringSize)
       addFunction(name, [.bytes], .int) { .int(Int64($0.bytesValue(0).count)) }
       addFunction(name, [.list(.first)], .int) { .int(Int64($0.listItems(0).count)) }
       addFunction(name, [.map(.first, .second)], .int) { .int(Int64($0.mapValue(0).entries.count)) }

@@ -66,26 +66,20 @@ extension FunctionLibrary {
       .bool(quantityArgument($0).amount > quantityArgument($0, 1).amount)
     }
     addFunction(".compareTo", [type, type], .int) {
-      .int(
-        quantityArgument($0) == quantityArgument($0, 1)
-          ? 0 : quantityArgument($0).amount < quantityArgument($0, 1).amount ? -1 : 1)
+      let (left, right) = (quantityArgument($0).amount, quantityArgument($0, 1).amount)
+      return .int(left == right ? 0 : left < right ? -1 : 1)
     }
     for other in [type, .int] {
       for name in [".add", ".sub"] {
         addFunction(name, [type, other], type, resultSize: .likeFirst) {
           arguments throws(CELRuntimeError) in
-          let (left, right) = (
-            quantityArgument(arguments),
+          let left = quantityArgument(arguments)
+          let right =
             other == .int
-              ? QuantityValue(amount: Quantity(arguments.intValue(1)))
-              : quantityArgument(arguments, 1)
-          )
-          guard
-            let amount = name == ".add"
-              ? left.amount.adding(right.amount) : left.amount.subtracting(right.amount)
-          else {
-            throw .failed("quantity overflow")
-          }
+            ? QuantityValue(amount: Quantity(arguments.intValue(1)))
+            : quantityArgument(arguments, 1)
+          let operation = name == ".add" ? left.amount.adding : left.amount.subtracting
+          guard let amount = operation(right.amount) else { throw .failed("quantity overflow") }
           return .opaque(
             QuantityValue(amount: amount, hasFraction: left.hasFraction || right.hasFraction))
         }

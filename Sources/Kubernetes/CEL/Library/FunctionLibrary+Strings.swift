@@ -9,9 +9,8 @@ extension FunctionLibrary {
       .bool($0.bytesValue(0).hasPrefix($0.bytesValue(1)))
     }
     addFunction(".endsWith", two, .bool, cost: secondArgumentCost) {
-      .bool(
-        $0.bytesValue(0).dropFirst(max(0, $0.bytesValue(0).count - $0.bytesValue(1).count))
-          == $0.bytesValue(1))
+      let (text, suffix) = ($0.bytesValue(0), $0.bytesValue(1))
+      return .bool(text.dropFirst(max(0, text.count - suffix.count)) == suffix)
     }
     addFunction(
       ".contains", two, .bool,
@@ -28,24 +27,21 @@ extension FunctionLibrary {
       }
     }
     addFunction(".trim", one, .string, cost: Self.traversalCost, resultSize: .likeFirst) {
-      var scalars = $0.stringValue(0).unicodeScalars.drop { $0.properties.isWhitespace }
-      while scalars.last?.properties.isWhitespace == true { scalars = scalars.dropLast() }
-      return Value(String(scalars))
+      Value(String($0.stringValue(0).trimmed))
     }
     addFunction(
       "strings.quote", one, .string, cost: Self.traversalCost, resultSize: .atMost { 2 * $0[0] + 2 }
     ) {
       Value(Value.quoted($0.bytesValue(0)))
     }
-    var format = Overload(
-      parameters: [.string, .list(.dyn)], result: .string, cost: Self.traversalCost
+    addFunction(
+      ".format", [.string, .list(.dyn)], .string, cost: Self.traversalCost,
+      runtimeCost: { 10 * $0[1].size }
     ) { arguments throws(CELRuntimeError) in
-      Value(
-        try FormatString(arguments.bytesValue(0), argumentCount: arguments.listItems(1).count)
-          .formattedText(of: arguments.listItems(1)))
+      let items = arguments.listItems(1)
+      let format = try FormatString(arguments.bytesValue(0), argumentCount: items.count)
+      return Value(try format.formattedText(of: items))
     }
-    format.runtimeCost = { 10 * $0[1].size }
-    addOverload(".format", format)
     addIndexFunctions()
     addSplitReplaceJoin()
   }
@@ -61,10 +57,12 @@ extension FunctionLibrary {
       }
       return offsets[Int(position)]
     }
-    addWithRuntimeCost(".charAt", [.string, .int], .string, resultSize: .atMost { _ in 4 }) {
-      arguments throws(CELRuntimeError) in
-      let rest = arguments.bytesValue(0).dropFirst(
-        try byteOffset(1, arguments, arguments.bytesValue(0).scalarOffsets))
+    addFunction(
+      ".charAt", [.string, .int], .string, runtimeCost: Self.scanCost,
+      resultSize: .atMost { _ in 4 }
+    ) { arguments throws(CELRuntimeError) in
+      let text = arguments.bytesValue(0)
+      let rest = text.dropFirst(try byteOffset(1, arguments, text.scalarOffsets))
       return .string(rest.isEmpty ? rest : rest.prefix(rest.scalarOffsets[1]))
     }
     for parameters in [[CELType.string, .int], [.string, .int, .int]] {
@@ -78,9 +76,8 @@ extension FunctionLibrary {
           )
         }
         let start = try byteOffset(1, arguments, offsets)
-        return .string(
-          text[start..<(parameters.count == 3 ? try byteOffset(2, arguments, offsets) : text.count)]
-        )
+        let end = parameters.count == 3 ? try byteOffset(2, arguments, offsets) : text.count
+        return .string(text[start..<end])
       }
     }
     for parameters in [[CELType.string, .string], [.string, .string, .int]] {
@@ -100,52 +97,45 @@ extension FunctionLibrary {
     }
   }
 
-  /// A negative or missing limit means no limit.
   private mutating func addSplitReplaceJoin() {
     let twoPasses: Overload.SizeFunction = { EvaluationCost.ofTraversal(over: 2 * $0[0]) }
-    @Sendable func limitArgument(_ index: Int, _ arguments: Arguments) -> Int {
-      index < arguments.values.count && arguments.intValue(index) >= 0
-        ? Int(arguments.intValue(index)) : .max
+    // The result of `replace` may be far longer than the arguments.
+    let growthCost: Overload.ValueCost = {
+      ($0[0].size / max(1, $0[1].size) * max(0, $0[2].size - $0[1].size) / 100).rounded(.down)
+    }
+    let replacedSize: Overload.SizeFunction = {
+      $0[1] == 0 ? $0[0] + ($0[0] + 1) * $0[2] : max($0[0], ($0[0] / $0[1]).rounded(.up) * $0[2])
     }
     for extraParameters in [[], [CELType.int]] {
       addFunction(
         ".split", [.string, .string] + extraParameters, .list(.string), cost: twoPasses,
         resultSize: .split
       ) { arguments in
-        let (text, separator, count) = (
-          arguments.bytesValue(0), arguments.bytesValue(1), limitArgument(2, arguments)
-        )
+        let (text, separator) = (arguments.bytesValue(0), arguments.bytesValue(1))
+        let count = arguments.limitValue(2)
         guard count > 0, !(text.isEmpty && separator.isEmpty) else { return Value([]) }
         let offsets = text.occurrences(of: separator, overlapping: false)
         let cuts = separator.isEmpty ? offsets.dropFirst().dropLast() : offsets[...]
-        return Value(
-          text.splitParts(around: cuts.prefix(count - 1), ofLength: separator.count).map(
-            Value.string))
+        let parts = text.splitParts(around: cuts.prefix(count - 1), ofLength: separator.count)
+        return Value(parts.map(Value.string))
       }
-      var replace = Overload(
-        parameters: [.string, .string, .string] + extraParameters, result: .string, cost: twoPasses,
-        resultSize: .atMost {
-          $0[1] == 0
-            ? $0[0] + ($0[0] + 1) * $0[2] : max($0[0], ($0[0] / $0[1]).rounded(.up) * $0[2])
-        }
+      addFunction(
+        ".replace", [.string, .string, .string] + extraParameters, .string, cost: twoPasses,
+        runtimeCost: growthCost, resultSize: .atMost(replacedSize)
       ) { arguments in
         let (text, old) = (arguments.bytesValue(0), arguments.bytesValue(1))
-        let offsets = text.occurrences(of: old, overlapping: false).prefix(
-          limitArgument(3, arguments))
-        return .string(
-          Bytes(
-            text.splitParts(around: offsets, ofLength: old.count),
-            separator: arguments.bytesValue(2)))
+        let offsets = text.occurrences(of: old, overlapping: false).prefix(arguments.limitValue(3))
+        let parts = text.splitParts(around: offsets, ofLength: old.count)
+        return .string(Bytes(parts, separator: arguments.bytesValue(2)))
       }
-      // The result may be far longer than the arguments.
-      replace.runtimeCost = {
-        ($0[0].size / max(1, $0[1].size) * max(0, $0[2].size - $0[1].size) / 100).rounded(.down)
-      }
-      addOverload(".replace", replace)
+    }
+    let joinCost: Overload.ValueCost = {
+      ($0[0].size * (100 + ($0.dropFirst().first?.size ?? 0)) / 100).rounded(.down)
     }
     for extraParameters in [[], [CELType.string]] {
-      var join = Overload(
-        parameters: [.list(.string)] + extraParameters, result: .string, cost: twoPasses,
+      addFunction(
+        ".join", [.list(.string)] + extraParameters, .string, cost: twoPasses,
+        runtimeCost: joinCost,
         resultSize: .joined
       ) { arguments throws(CELRuntimeError) in
         var texts: [Bytes] = []
@@ -153,13 +143,9 @@ extension FunctionLibrary {
           guard case .string(let text) = item else { throw .noOverload }
           texts.append(text)
         }
-        return .string(
-          Bytes(texts, separator: extraParameters.isEmpty ? Bytes() : arguments.bytesValue(1)))
+        let separator = extraParameters.isEmpty ? Bytes() : arguments.bytesValue(1)
+        return .string(Bytes(texts, separator: separator))
       }
-      join.runtimeCost = {
-        ($0[0].size * (100 + ($0.dropFirst().first?.size ?? 0)) / 100).rounded(.down)
-      }
-      addOverload(".join", join)
     }
   }
 }

@@ -67,7 +67,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
     }.joined()
   }
 
-  /// Malformed pairs are skipped.
+  /// The query parameters as a map of lists. Malformed pairs are skipped.
   var parameters: Value {
     var values: [String: [Value]] = [:]
     for pair in query.split(byte: "&") where !pair.contains(";") {
@@ -110,13 +110,10 @@ extension FunctionLibrary {
       (".getQuery", .map(.string, .list(.string)), { $0.parameters }),
     ]
     for (name, result, part) in parts {
-      var overload = Overload(
-        parameters: [URLValue.type], result: result, resultSize: .atMost { 3 * $0[0] }
-      ) {
-        part($0.opaqueValue(0, URLValue.self))
-      }
-      overload.runtimeCost = { Double($0[0].plainText.utf8.count / 100) }
-      addOverload(name, overload)
+      addFunction(
+        name, [URLValue.type], result, runtimeCost: { Double($0[0].plainText.utf8.count / 100) },
+        resultSize: .atMost { 3 * $0[0] }
+      ) { part($0.opaqueValue(0, URLValue.self)) }
     }
   }
 }

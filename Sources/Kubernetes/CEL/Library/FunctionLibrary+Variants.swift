@@ -12,12 +12,7 @@ extension FunctionLibrary {
     var library = FunctionLibrary.admission
     library.structures = ["Object", "JSONPatch"]
     library.addFunction("jsonpatch.escapeKey", [.string], .string, cost: traversalCost) {
-      arguments in
-      let parts = arguments.bytesValue(0).array.flatMap { byte -> [UInt8] in
-        byte == UInt8(ascii: "~")
-          ? Array("~0".utf8) : byte == UInt8(ascii: "/") ? Array("~1".utf8) : [byte]
-      }
-      return .string(Bytes(parts))
+      Value($0.stringValue(0).replacing(bytes: "~", with: "~0").replacing(bytes: "/", with: "~1"))
     }
     return library
   }()

@@ -33,21 +33,17 @@ public struct FunctionLibrary: Sendable {
 
   subscript(name: String) -> [Overload]? { overloads[name] }
 
-  /// A name that starts with a dot declares a method of the first parameter: `a.size()`.
+  /// Adds an overload. A name that starts with a dot declares a method of the first parameter, as
+  /// in `a.size()`.
   mutating func addFunction(
     _ name: String, _ parameters: [CELType], _ result: CELType,
-    cost: @escaping Overload.SizeFunction = { _ in 1 },
-    resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
+    cost: @escaping Overload.SizeFunction = { _ in 1 }, runtimeCost: Overload.ValueCost? = nil,
+    resultSize: Overload.ResultSize = .unknown, specializer: Overload.Specializer? = nil,
+    _ body: @escaping Overload.Body
   ) {
-    addOverload(
-      name,
-      Overload(
-        parameters: parameters, result: result, cost: cost, resultSize: resultSize, body: body))
-  }
-
-  mutating func addOverload(_ name: String, _ overload: Overload) {
-    var overload = overload
-    overload.isMember = name.hasPrefix(bytes: ".")
+    let overload = Overload(
+      parameters: parameters, result: result, isMember: name.hasPrefix(bytes: "."), cost: cost,
+      runtimeCost: runtimeCost, resultSize: resultSize, specializer: specializer, body: body)
     overloads[String(name.dropFirst(overload.isMember ? 1 : 0)), default: []].append(overload)
     if case .opaque(let type) = overload.result { opaqueTypes.insert(type) }
   }
@@ -58,26 +54,19 @@ public struct FunctionLibrary: Sendable {
     _ name: String, test: String, resultSize: Overload.ResultSize = .atMost { _ in 1 },
     _ parse: @escaping @Sendable (String) throws(CELRuntimeError) -> Kind
   ) {
-    addWithRuntimeCost(name, [.string], Kind.type, resultSize: resultSize) {
+    addFunction(name, [.string], Kind.type, runtimeCost: Self.scanCost, resultSize: resultSize) {
       arguments throws(CELRuntimeError) in
       .opaque(try parse(arguments.stringValue(0)))
     }
-    addWithRuntimeCost(test, [.string], .bool) { arguments in
+    addFunction(test, [.string], .bool, runtimeCost: Self.scanCost) { arguments in
       .bool((try? parse(arguments.stringValue(0))) != nil)
     }
   }
 
-  /// Adds a function that traverses its first argument once, but for which Kubernetes estimates a
-  /// constant cost of 1.
-  /// Definitions rely on that estimate, so the traversal is charged only at run time.
-  mutating func addWithRuntimeCost(
-    _ name: String, _ parameters: [CELType], _ result: CELType,
-    resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
-  ) {
-    var overload = Overload(
-      parameters: parameters, result: result, resultSize: resultSize, body: body)
-    overload.runtimeCost = { max(0, EvaluationCost.ofTraversal(over: $0[0].size) - 1) }
-    addOverload(name, overload)
+  /// The run-time cost of a function that traverses its first argument once, but for which
+  /// Kubernetes estimates a cost of 1. Definitions rely on that estimate.
+  static let scanCost: Overload.ValueCost = {
+    max(0, EvaluationCost.ofTraversal(over: $0[0].size) - 1)
   }
 
   /// The cost of a function that traverses its first argument once.
@@ -89,13 +78,15 @@ struct Overload: Sendable {
   typealias Body = @Sendable (Arguments) throws(CELRuntimeError) -> Value
   /// A function of the sizes of the arguments, or of their upper bounds.
   typealias SizeFunction = @Sendable ([Double]) -> Double
+  /// A cost as a function of the argument values.
+  typealias ValueCost = @Sendable ([Value]) -> Double
 
   let parameters: [CELType]
   let result: CELType
   var isMember = false
   var cost: SizeFunction = { _ in 1 }
   /// An additional cost that depends on the argument values, and so is not part of the estimate.
-  var runtimeCost: (@Sendable ([Value]) -> Double)?
+  var runtimeCost: ValueCost?
   var resultSize = ResultSize.unknown
   var specializer: Specializer?
   var body: Body
@@ -152,6 +143,11 @@ struct Arguments {
     case .int(let number), .duration(let number): number
     default: trapOnTypeMismatch(index)
     }
+  }
+
+  /// Returns an optional limit argument, or `Int.max` if it is missing or negative.
+  func limitValue(_ index: Int) -> Int {
+    index < values.count && intValue(index) >= 0 ? Int(intValue(index)) : .max
   }
 
   func doubleValue(_ index: Int) -> Double {

@@ -7,7 +7,7 @@ public enum StringFormat: String, Sendable {
   case bsonobjectid, uri, email, hostname, ipv4, ipv6, cidr, mac, uuid, uuid3, uuid4, uuid5
   case isbn, isbn10, isbn13, creditcard, ssn, hexcolor, rgbcolor, byte, date, duration, datetime
 
-  /// Ignores dashes in the name. Returns nil for a format that is not validated, such as `int32`.
+  /// Finds a format by name, ignoring dashes. Returns nil if it is not validated, such as `int32`.
   public init?(name: String) { self.init(rawValue: name.filter { $0 != "-" }) }
 
   public func accepts(_ text: String) -> Bool {
@@ -70,7 +70,7 @@ public enum StringFormat: String, Sendable {
     }
   }()
 
-  /// The last of several labels is a top-level domain, and so consists of at least two letters.
+  /// Validates a host name. The last of several labels must consist of at least two letters.
   private static func isHostName(_ text: String) -> Bool {
     guard text.utf8.count <= 255 else { return false }
     let labels = text.split(byte: ".", omittingEmptySubsequences: false).map(String.init)
@@ -92,14 +92,14 @@ public enum StringFormat: String, Sendable {
     return length <= bits
   }
 
-  /// The check digits are those of ISO 2108.
+  /// Validates the length and the check digit of an ISBN (ISO 2108).
   private static func isISBN(_ text: String, length: Int) -> Bool {
     let characters = text.utf8.filter { $0 != UInt8(ascii: "-") && $0 > 0x20 }
     guard characters.count == length else { return false }
     var sum = 0
     for (position, character) in characters.enumerated() {
       let isTen = length == 10 && position == 9 && character == UInt8(ascii: "X")
-      guard isTen || (0x30...0x39).contains(character) else { return false }
+      guard isTen || character.isDigit else { return false }
       sum +=
         (isTen ? 10 : Int(character) - 0x30) * (length == 10 ? position + 1 : 1 + position % 2 * 2)
     }
@@ -108,7 +108,7 @@ public enum StringFormat: String, Sendable {
 
   /// Validates the Luhn check digit. Characters other than digits are ignored.
   private static func isCardNumber(_ text: String) -> Bool {
-    let digits = text.utf8.filter { (0x30...0x39).contains($0) }
+    let digits = text.utf8.filter(\.isDigit)
     guard creditcard.matchesPattern(String(decoding: digits, as: UTF8.self)) else { return false }
     let sum = digits.reversed().enumerated().reduce(0) { sum, digit in
       let weighted = (Int(digit.element) - 0x30) * (1 + digit.offset % 2)
@@ -117,7 +117,7 @@ public enum StringFormat: String, Sendable {
     return sum % 10 == 0
   }
 
-  /// A unit is one of the short names, or any word that begins with the long one.
+  /// The units of a duration. A word matches a short name exactly, or starts with the long name.
   private static let units: [(short: [String], long: String, nanoseconds: Int64)] = [
     (["ns"], "nano", 1), (["us", "µs"], "micro", 1000), (["ms"], "milli", 1_000_000),
     (["s"], "sec", 1_000_000_000), (["m"], "min", 60_000_000_000),

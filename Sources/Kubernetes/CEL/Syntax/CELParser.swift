@@ -6,7 +6,7 @@ struct CELParser {
   private var position = 0
   private var depth = 0
 
-  /// The limit is needed because all later phases recurse over the tree.
+  /// The maximum height of the syntax tree, because all later phases recurse over it.
   private static let heightMax = 100
   /// The binary operators, from lowest to highest precedence.
   private static let precedenceLevels = [
@@ -14,8 +14,7 @@ struct CELParser {
   ]
   private static let reservedWords: Set = [
     "as", "break", "const", "continue", "else", "for", "function", "if", "import", "let", "loop",
-    "package",
-    "namespace", "return", "var", "void", "while",
+    "package", "namespace", "return", "var", "void", "while",
   ]
 
   init(_ tokens: [CELToken]) {

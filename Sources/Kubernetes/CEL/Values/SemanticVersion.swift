@@ -12,7 +12,7 @@ public struct SemanticVersion: OpaqueValue, Comparable {
     case name(String)
   }
 
-  /// With `normalizing`, it also accepts a leading `v`, leading zeros and missing numbers.
+  /// Parses a version. `normalizing` also allows a leading `v`, leading zeros and missing numbers.
   public init?(_ text: String, normalizing: Bool = false) {
     func split(_ text: Substring, _ byte: Unicode.Scalar, max: Int = .max) -> [Substring] {
       text.split(byte: byte, maxSplits: max, omittingEmptySubsequences: false)
@@ -40,18 +40,13 @@ public struct SemanticVersion: OpaqueValue, Comparable {
     return left.prerelease.lexicographicallyPrecedes(right.prerelease)
   }
 
-  private static func isNumeric(_ text: Substring) -> Bool {
-    text.utf8.allSatisfy { (0x30...0x39).contains($0) }
-  }
+  private static func isNumeric(_ text: Substring) -> Bool { text.utf8.allSatisfy(\.isDigit) }
 
   private static func parseNumber(_ text: Substring, allowsZeros: Bool = false) -> Int64? {
     isNumeric(text) && (allowsZeros || text == "0" || text.first != "0") ? Int64(text) : nil
   }
 
   private static func isIdentifier(_ text: Substring) -> Bool {
-    !text.isEmpty
-      && text.utf8.allSatisfy {
-        (0x30...0x39).contains($0) || (0x61...0x7A).contains($0 | 0x20) || $0 == 0x2D
-      }
+    !text.isEmpty && text.utf8.allSatisfy { $0.isLetterOrDigit || $0 == UInt8(ascii: "-") }
   }
 }

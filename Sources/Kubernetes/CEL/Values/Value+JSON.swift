@@ -3,7 +3,7 @@ import Base
 public import JSON
 
 extension Value {
-  /// Throws for a value that JSON cannot represent.
+  /// Converts the value to JSON. Throws if JSON cannot represent it.
   public func json() throws(CELRuntimeError) -> JSONValue {
     switch self {
     case .null, .optional(nil): return .null
@@ -21,8 +21,7 @@ extension Value {
         return JSONObject.Member(name: name.text, value: try value.json())
       }
       return .object(JSONObject(members))
-    case .uint(let number):
-      if let json = try? JSONValue(parsing: Bytes("\(number)")) { return json }
+    case .uint(let number): return .number(JSONNumber(number))
     case .double(let number):
       if let json = try? JSONValue(parsing: Bytes("\(number)")) { return json }
     case .type, .opaque: break

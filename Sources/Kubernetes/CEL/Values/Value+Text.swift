@@ -39,8 +39,7 @@ extension Value {
   static func quoted(_ text: Bytes) -> String {
     let escapes: [Unicode.Scalar: String] = [
       "\u{7}": "\\a", "\u{8}": "\\b", "\u{C}": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t",
-      "\u{B}": "\\v",
-      "\\": "\\\\", "\"": "\\\"",
+      "\u{B}": "\\v", "\\": "\\\\", "\"": "\\\"",
     ]
     return "\"" + text.text.unicodeScalars.map { escapes[$0] ?? String($0) }.joined() + "\""
   }

@@ -62,18 +62,15 @@ private struct SelectorParser {
     while true {
       requirements.append(try parseRequirement())
       if next == .end { return requirements }
-      guard consume(",") else {
-        throw unexpectedTokenError(next, expected: "',' or 'end of string'")
-      }
-      guard next != .end else { throw unexpectedTokenError(next, expected: "identifier after ','") }
+      guard consume(",") else { throw unexpectedTokenError(expected: "',' or 'end of string'") }
+      guard next != .end else { throw unexpectedTokenError(expected: "identifier after ','") }
     }
   }
 
   private mutating func parseRequirement() throws(LabelSelectorError) -> LabelSelector.Requirement {
     let isNegated = consume("!")
     guard case .word(let key) = next else {
-      throw .text(
-        "unable to parse requirement: found '\(next.text)', expected: identifier")
+      throw .text("unable to parse requirement: found '\(next.text)', expected: identifier")
     }
     guard LabelSyntax.isQualifiedName(key) else {
       throw .text("unable to parse requirement: invalid label key \"\(key)\"")
@@ -96,11 +93,11 @@ private struct SelectorParser {
     }
   }
 
-  /// A missing value is the empty string.
+  /// Parses a label value. A missing value is the empty string.
   private mutating func parseValue() throws(LabelSelectorError) -> String {
     guard case .word(let text) = next else {
       guard next == .end || next == .symbol(",") else {
-        throw unexpectedTokenError(next, expected: "identifier")
+        throw unexpectedTokenError(expected: "identifier")
       }
       return ""
     }
@@ -117,7 +114,7 @@ private struct SelectorParser {
   }
 
   private mutating func parseValueList() throws(LabelSelectorError) -> [String] {
-    guard consume("(") else { throw unexpectedTokenError(next, expected: "'('") }
+    guard consume("(") else { throw unexpectedTokenError(expected: "'('") }
     if consume(")") { throw .text("for 'in', 'notin' operators, values set can't be empty") }
     var values: [String] = []
     while true {
@@ -128,7 +125,7 @@ private struct SelectorParser {
         values.append("")
       }
       if consume(")") { return values }
-      guard consume(",") else { throw unexpectedTokenError(next, expected: "',' or ')'") }
+      guard consume(",") else { throw unexpectedTokenError(expected: "',' or ')'") }
     }
   }
 
@@ -137,7 +134,7 @@ private struct SelectorParser {
     return value
   }
 
-  private func unexpectedTokenError(_ token: Token, expected: String) -> LabelSelectorError {
-    .text("found '\(token.text)', expected: \(expected)")
+  private func unexpectedTokenError(expected: String) -> LabelSelectorError {
+    .text("found '\(next.text)', expected: \(expected)")
   }
 }

@@ -126,9 +126,7 @@ extension LabelSelector.Requirement {
     if let given = json["values"], !given.isNull {
       guard let elements = given.array else { throw .wrongType(path: "\(path).values") }
       for (index, element) in elements.enumerated() {
-        guard let value = element.string else {
-          throw .wrongType(path: "\(path).values[\(index)]")
-        }
+        guard let value = element.string else { throw .wrongType(path: "\(path).values[\(index)]") }
         values.append(value)
       }
     }

@@ -2,10 +2,8 @@ import Base
 
 /// Validates label keys and values (apimachinery util/validation).
 public enum LabelSyntax {
-  static let nameBytesMax = 63
-  static let prefixBytesMax = 253
-
-  /// At most 63 letters, digits, `-`, `_`, `.`, with a letter or digit at both ends; or empty.
+  /// Returns whether the text is empty, or has at most 63 letters, digits, `-`, `_` and `.`, with a
+  /// letter or digit at both ends.
   public static func isValidValue(_ text: String) -> Bool { text.isEmpty || isValidName(text) }
 
   /// Returns whether the text is a label name, with an optional DNS subdomain and slash as prefix.
@@ -19,20 +17,11 @@ public enum LabelSyntax {
   }
 
   private static func isValidName(_ text: String) -> Bool {
-    let bytes = Array(text.utf8)
-    guard let first = bytes.first, let last = bytes.last else { return false }
-    return bytes.count <= nameBytesMax && first.isLetterOrDigit && last.isLetterOrDigit
-      && bytes.allSatisfy { $0.isLetterOrDigit || $0 == 0x2D || $0 == 0x2E || $0 == 0x5F }
+    text.utf8.count <= 63 && NameSyntax.isQualifiedNamePart(text.utf8[...])
   }
 
-  /// RFC 1123 section 2.1, in lower case.
+  /// Returns whether the text is a lowercase DNS subdomain (RFC 1123 section 2.1).
   public static func isSubdomain(_ text: String) -> Bool {
-    text.utf8.count <= prefixBytesMax
-      && text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        .allSatisfy { label in
-          guard let first = label.first, let last = label.last else { return false }
-          return first.isLowerOrDigit && last.isLowerOrDigit
-            && label.allSatisfy { $0.isLowerOrDigit || $0 == UInt8(ascii: "-") }
-        }
+    text.utf8.count <= 253 && NameSyntax.isSubdomain(text)
   }
 }

@@ -16,8 +16,7 @@ extension NameSyntax {
 
   /// Validates a Service name, which must be a DNS label (IsDNS1035Label).
   public static func validateServiceName(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
+    var errors = lengthErrors(text, max: 63)
     let startsWithLetter = text.utf8.first.map { (0x61...0x7A).contains($0) } ?? false
     if !startsWithLetter || !isDNSLabel(text.utf8[...]) { errors.append(label1035) }
     return errors
@@ -25,30 +24,19 @@ extension NameSyntax {
 
   /// Validates a DNS label (IsDNS1123Label), without a separate message for dots.
   public static func validateDNS1123Label(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
-    if !isDNSLabel(text.utf8[...]) { errors.append(label) }
-    return errors
+    lengthErrors(text, max: 63) + (isDNSLabel(text.utf8[...]) ? [] : [label])
   }
 
   /// Validates a path segment (IsValidPathSegmentName), as used for the names of RBAC objects.
   public static func validatePathSegment(_ text: String) -> [String] {
     if text == "." || text == ".." { return ["may not be '\(text)'"] }
-    var errors: [String] = []
-    for character in ["/", "%"] where text.contains(bytes: character) {
-      errors.append("may not contain '\(character)'")
-    }
-    return errors
+    return ["/", "%"].filter(text.contains(bytes:)).map { "may not contain '\($0)'" }
   }
 
   /// Validates a name such as `*.example.com` (IsWildcardDNS1123Subdomain).
   public static func validateWildcard(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 253 { errors.append(tooLongMessage(253)) }
-    if !text.hasPrefix("*.") || !isSubdomain(String(text.dropFirst(2))) {
-      errors.append(wildcard)
-    }
-    return errors
+    let isValid = text.hasPrefix("*.") && isSubdomain(String(text.dropFirst(2)))
+    return lengthErrors(text, max: 253) + (isValid ? [] : [wildcard])
   }
 
   /// Validates a domain of at least three segments (IsFullyQualifiedName).

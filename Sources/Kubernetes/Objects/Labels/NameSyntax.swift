@@ -36,18 +36,18 @@ public enum NameSyntax {
     "must be no more than \(count) characters"
   }
 
+  static func lengthErrors(_ text: String, max: Int) -> [String] {
+    text.utf8.count > max ? [tooLongMessage(max)] : []
+  }
+
   // MARK: - Names
 
   public static func validateSubdomain(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 253 { errors.append(tooLongMessage(253)) }
-    if !isSubdomain(text) { errors.append(subdomain) }
-    return errors
+    lengthErrors(text, max: 253) + (isSubdomain(text) ? [] : [subdomain])
   }
 
   public static func validateDNSLabel(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
+    var errors = lengthErrors(text, max: 63)
     if !isDNSLabel(text.utf8[...]) {
       errors.append(isSubdomain(text) ? "must not contain dots" : label)
     }
@@ -76,8 +76,7 @@ public enum NameSyntax {
   }
 
   public static func validateLabelValue(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 63 { errors.append(tooLongMessage(63)) }
+    var errors = lengthErrors(text, max: 63)
     if !text.isEmpty, !isQualifiedNamePart(text.utf8[...]) { errors.append(labelValue) }
     return errors
   }
@@ -85,8 +84,7 @@ public enum NameSyntax {
   /// Validates a port name (RFC 6335 section 5.1).
   public static func validatePortName(_ text: String) -> [String] {
     let bytes = text.utf8
-    var errors: [String] = []
-    if bytes.count > 15 { errors.append(tooLongMessage(15)) }
+    var errors = lengthErrors(text, max: 15)
     if !bytes.allSatisfy({ $0.isLowerOrDigit || $0 == dash }) || bytes.isEmpty {
       errors.append("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)")
     }
@@ -120,8 +118,7 @@ public enum NameSyntax {
 
   /// Validates a key of a ConfigMap or a Secret.
   public static func validateConfigKey(_ text: String) -> [String] {
-    var errors: [String] = []
-    if text.utf8.count > 253 { errors.append(tooLongMessage(253)) }
+    var errors = lengthErrors(text, max: 253)
     let isValid =
       !text.isEmpty && text.utf8.allSatisfy { $0.isLetterOrDigit || isInnerPunctuation($0) }
     if !isValid { errors.append(configKey) }
@@ -135,7 +132,7 @@ public enum NameSyntax {
 
   public static func isPercent(_ text: String) -> Bool {
     text.utf8.count > 1 && text.utf8.last == UInt8(ascii: "%")
-      && text.utf8.dropLast().allSatisfy { (0x30...0x39).contains($0) }
+      && text.utf8.dropLast().allSatisfy(\.isDigit)
   }
 
   // MARK: - Characters
@@ -153,7 +150,7 @@ public enum NameSyntax {
       && bytes.allSatisfy { $0.isLowerOrDigit || $0 == dash }
   }
 
-  private static func isQualifiedNamePart(_ bytes: Substring.UTF8View) -> Bool {
+  static func isQualifiedNamePart(_ bytes: Substring.UTF8View) -> Bool {
     guard let first = bytes.first, let last = bytes.last else { return false }
     return first.isLetterOrDigit && last.isLetterOrDigit
       && bytes.allSatisfy { $0.isLetterOrDigit || isInnerPunctuation($0) }

@@ -87,7 +87,7 @@ public enum DesiredVolumeState: Hashable, Sendable {
       }
     var json = JSONObject()
     json["action"] = .string(action)
-    json["bytes"] = bytes.map { .number(JSONNumber($0)) }
+    json["bytes"] = bytes.map(JSONValue.number)
     if self == .deleteIfEmpty { json["ifEmpty"] = true }
     if case .softDelete(let claim) = self { json["claim"] = .string(claim) }
     if case .recover(_, let source, let claim) = self {

@@ -80,9 +80,7 @@ public struct PodUsage: Hashable, Sendable {
     self.init(uid: uid, window: window, containers: [:])
     for container in listed {
       guard let name = container["name"]?.string, let usage = ResourceUsage(container["usage"])
-      else {
-        return nil
-      }
+      else { return nil }
       containers[name] = usage
     }
   }
@@ -114,7 +112,7 @@ public struct NodeUsage: Hashable, Sendable {
     self.pods = Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
   }
 
-  /// Invalid pods are skipped.
+  /// Parses an agent's report. Invalid pods are skipped.
   public init?(_ json: JSONValue) {
     guard let window = UsageWindow(of: json), let total = ResourceUsage(json["usage"]),
       let pods = json["pods"]?.array

@@ -15,9 +15,7 @@ public struct Taint: Hashable, Sendable {
     case noExecute = "NoExecute"
   }
 
-  public init(
-    key: String, value: String = "", effect: Effect, timeAdded: WallTime? = nil
-  ) {
+  public init(key: String, value: String = "", effect: Effect, timeAdded: WallTime? = nil) {
     self.key = key
     self.value = value
     self.effect = effect

@@ -3,60 +3,40 @@ public import JSON
 
 /// The schema for one position in a patch. Without a schema, objects are merged and lists are
 /// replaced, as in a JSON merge patch.
-struct PatchSchema {
-  private enum Form {
-    case type(TypeSchema)
-    case map(of: FieldType)
-    case unknown
-  }
-
-  private let form: Form
-  private let schema: Schema
+enum PatchSchema {
+  case type(TypeSchema)
+  case map(of: FieldType)
+  case unknown
 
   struct MemberSchema {
     /// The schema of the member if it is an object, or of each element if it is a list.
     let shape: PatchSchema
-    let strategy: FieldSchema.PatchStrategy
-    let mergeKey: String?
+    var strategy = FieldSchema.PatchStrategy()
+    var mergeKey: String?
 
     var mergesList: Bool { strategy.merges }
   }
 
-  init(_ type: TypeSchema?, schema: Schema) {
-    let form = type.map { $0.form == .fields ? Form.type($0) : .unknown } ?? .unknown
-    self.init(form: form, schema: schema)
+  init(_ type: TypeSchema?) {
+    self = if let type, type.form == .fields { .type(type) } else { .unknown }
   }
 
-  private init(_ type: FieldType, schema: Schema) {
+  private init(_ type: FieldType) {
     switch type {
-    case .object(let name): self.init(schema.type(name), schema: schema)
-    case .map(let element): self.init(form: .map(of: element), schema: schema)
-    case .list(let element): self.init(element, schema: schema)
-    case .string, .bytes, .int32, .int64, .double, .boolean, .any:
-      self.init(form: .unknown, schema: schema)
+    case .object(let name): self.init(Schema.kubernetes.type(name))
+    case .map(let element): self = .map(of: element)
+    case .list(let element): self.init(element)
+    case .string, .bytes, .int32, .int64, .double, .boolean, .any: self = .unknown
     }
-  }
-
-  private init(form: Form, schema: Schema) {
-    self.form = form
-    self.schema = schema
   }
 
   func memberSchema(_ name: String) -> MemberSchema {
-    switch form {
-    case .type(let type):
-      guard let field = type.field(name) else { break }
-      return MemberSchema(
-        shape: PatchSchema(field.type, schema: schema), strategy: field.patch,
-        mergeKey: field.mergeKey)
-    case .map(let element):
-      return MemberSchema(
-        shape: PatchSchema(element, schema: schema), strategy: FieldSchema.PatchStrategy(),
-        mergeKey: nil)
-    case .unknown: break
+    if case .map(let element) = self { return MemberSchema(shape: PatchSchema(element)) }
+    guard case .type(let type) = self, let field = type.field(name) else {
+      return MemberSchema(shape: .unknown)
     }
     return MemberSchema(
-      shape: PatchSchema(nil, schema: schema), strategy: FieldSchema.PatchStrategy(), mergeKey: nil)
+      shape: PatchSchema(field.type), strategy: field.patch, mergeKey: field.mergeKey)
   }
 }
 

@@ -8,9 +8,9 @@ public enum StrategicMerge {
   /// Returns `target` with the patch applied. Without a type, objects are merged and lists are
   /// replaced.
   public static func apply(
-    _ patch: JSONObject, to target: JSONObject, type: TypeSchema?, schema: Schema = .kubernetes
+    _ patch: JSONObject, to target: JSONObject, type: TypeSchema?
   ) throws(StrategicMergeError) -> JSONObject {
-    try merge(patch, into: target, PatchSchema(type, schema: schema))
+    try merge(patch, into: target, PatchSchema(type))
   }
 
   private static func merge(
@@ -243,10 +243,9 @@ private struct ElementOrder {
   func reordered(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
     var oldPositions: [JSONValue: Int] = [:]
     for (position, element) in old.enumerated() {
-      guard let value = Self.mergeKeyValue(element, key), oldPositions[value] == nil else {
-        continue
+      if let value = Self.mergeKeyValue(element, key), oldPositions[value] == nil {
+        oldPositions[value] = position
       }
-      oldPositions[value] = position
     }
     let named = merged.enumerated().compactMap { index, element in
       position(of: element).map { (place: $0, index: index) }
@@ -275,13 +274,5 @@ extension String {
     self == PatchDirective.patch || self == PatchDirective.retainKeys
       || utf8.starts(with: PatchDirective.elementOrder.utf8)
       || utf8.starts(with: PatchDirective.deleteFromList.utf8)
-  }
-}
-
-extension JSONObject {
-  fileprivate func without(_ name: String) -> JSONObject {
-    var rest = self
-    rest[name] = nil
-    return rest
   }
 }

@@ -9,12 +9,9 @@ public enum ThreeWayMerge {
   /// Returns a strategic merge patch for `current`, which is empty if nothing changes. Without a
   /// type, lists are replaced entirely.
   public static func makePatch(
-    original: JSONObject?, modified: JSONObject, current: JSONObject, type: TypeSchema?,
-    schema: Schema = .kubernetes
+    original: JSONObject?, modified: JSONObject, current: JSONObject, type: TypeSchema?
   ) -> JSONObject {
-    computePatch(
-      original ?? JSONObject(), modified, current, PatchSchema(type, schema: schema),
-      retainsKeys: false)
+    computePatch(original ?? JSONObject(), modified, current, PatchSchema(type), retainsKeys: false)
   }
 
   private static func computePatch(
@@ -57,7 +54,7 @@ public enum ThreeWayMerge {
     let retained = modified.members.filter { !$0.value.isNull }.map(\.name)
     let hasOtherMembers = current.members.contains { !$0.value.isNull && modified[$0.name] == nil }
     guard !retained.isEmpty, hasOtherMembers || !patch.isEmpty else { return }
-    patch[PatchDirective.retainKeys] = .array(retained.sorted().map { .string($0) })
+    patch[PatchDirective.retainKeys] = .strings(retained.sorted())
   }
 
   private struct ListDifference {
@@ -127,21 +124,13 @@ public enum ThreeWayMerge {
         guard let value = element[key], desired[value] == nil, existing[value] != nil,
           deleted.insert(value).inserted
         else { continue }
-        var deletion = JSONObject()
-        deletion[PatchDirective.patch] = "delete"
-        deletion[key] = value
-        changes.append(.object(deletion))
+        changes.append([PatchDirective.patch: "delete", key: value])
       }
       if !changes.isEmpty { patch[name] = .array(changes) }
       let order = modified.compactMap { $0[key] }
       let isReordered = current.compactMap { $0[key] }.filter { desired[$0] != nil } != order
       if !current.isEmpty, !changes.isEmpty || isReordered {
-        patch[PatchDirective.elementOrder + name] = .array(
-          order.map { value in
-            var element = JSONObject()
-            element[key] = value
-            return .object(element)
-          })
+        patch[PatchDirective.elementOrder + name] = .array(order.map { [key: $0] })
       }
     }
 
@@ -166,21 +155,16 @@ public enum ThreeWayMerge {
             && computePatch(JSONObject(), desired, live, field.shape, retainsKeys: false).isEmpty
         }
       guard !isSame else { return }
-      var replacement = JSONObject()
-      replacement[PatchDirective.patch] = "replace"
-      patch[name] = .array([.object(replacement)] + modified)
+      let replacement: JSONValue = [PatchDirective.patch: "replace"]
+      patch[name] = .array([replacement] + modified)
     }
 
-    /// The first element of each key.
-    private static func indexedByKey(_ elements: [JSONValue], _ key: String) -> [JSONValue:
-      JSONObject]
+    /// Returns the first element for each value of the merge key.
+    private static func indexedByKey(_ list: [JSONValue], _ key: String) -> [JSONValue: JSONObject]
     {
       var objects: [JSONValue: JSONObject] = [:]
-      for element in elements {
-        guard let value = element[key], let object = element.object, objects[value] == nil else {
-          continue
-        }
-        objects[value] = object
+      for element in list {
+        if let value = element[key], objects[value] == nil { objects[value] = element.object }
       }
       return objects
     }

@@ -76,9 +76,7 @@ public struct AlwaysSerializedFields: Sendable {
     for nestedField in fields[type].nested {
       guard let value = object[nestedField.name],
         let completed = addingMissingFields(value, nestedField.shape)
-      else {
-        continue
-      }
+      else { continue }
       object[nestedField.name] = completed
       isChanged = true
     }
@@ -92,27 +90,13 @@ public struct AlwaysSerializedFields: Sendable {
     return isChanged
   }
 
-  /// Returns nil if no field was missing, to avoid a copy.
+  /// Returns the value with its missing fields added, or nil if none was missing.
   private func addingMissingFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(var object)):
       return addMissingFields(&object, type) ? .object(object) : nil
-    case (.list(let element), .array(var elements)):
-      var isChanged = false
-      for index in elements.indices {
-        guard let completed = addingMissingFields(elements[index], element) else { continue }
-        elements[index] = completed
-        isChanged = true
-      }
-      return isChanged ? .array(elements) : nil
-    case (.map(let element), .object(var entries)):
-      var isChanged = false
-      for entry in entries.members {
-        guard let completed = addingMissingFields(entry.value, element) else { continue }
-        entries[entry.name] = completed
-        isChanged = true
-      }
-      return isChanged ? .object(entries) : nil
+    case (.list(let element), .array), (.map(let element), .object):
+      return value.replacingChildren { addingMissingFields($0, element) }
     case (.object, _), (.list, _), (.map, _): return nil
     }
   }

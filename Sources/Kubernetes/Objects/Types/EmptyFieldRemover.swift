@@ -48,7 +48,7 @@ public struct EmptyFieldRemover: Sendable {
     }
   }
 
-  /// Unknown fields are kept.
+  /// Returns the object without its empty fields. Unknown fields are kept.
   public static func removingEmptyFields(from object: JSONObject, of kind: Kind) -> JSONObject {
     let position = kubernetes.schema.typeIndex(of: kind)
     return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object
@@ -91,22 +91,8 @@ public struct EmptyFieldRemover: Sendable {
     switch (shape, value) {
     case (.object(let type), .object(let object)):
       return withoutEmptyFields(object, type).map(JSONValue.object)
-    case (.list(let shape), .array(let elements)):
-      var changed: [JSONValue]?
-      for (position, element) in elements.enumerated() {
-        guard let element = withoutEmptyFields(element, shape) else { continue }
-        changed = changed ?? elements
-        changed?[position] = element
-      }
-      return changed.map(JSONValue.array)
-    case (.map(let shape), .object(let entries)):
-      var changed: JSONObject?
-      for entry in entries.members {
-        guard let value = withoutEmptyFields(entry.value, shape) else { continue }
-        changed = changed ?? entries
-        changed?[entry.name] = value
-      }
-      return changed.map(JSONValue.object)
+    case (.list(let element), .array), (.map(let element), .object):
+      return value.replacingChildren { withoutEmptyFields($0, element) }
     case (.object, _), (.list, _), (.map, _): return nil
     }
   }
@@ -114,11 +100,8 @@ public struct EmptyFieldRemover: Sendable {
 
 extension EmptyFieldRemover.OmittedValue {
   fileprivate init(_ field: FieldSchema) {
-    guard field.omitsEmpty else {
-      self = .nothing
-      return
-    }
     switch field.type {
+    case _ where !field.omitsEmpty: self = .nothing
     case .object: self = field.isPointer || field.omitsZero ? .null : .nothing
     case _ where field.isPointer: self = .null
     case .string, .bytes: self = .text

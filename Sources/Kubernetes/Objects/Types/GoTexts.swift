@@ -125,7 +125,7 @@ enum GoBase64 {
     let bytes = Array(text.utf8)
     var digits = 0
     for (offset, byte) in bytes.enumerated() where byte != 0x0A && byte != 0x0D {
-      guard isBase64Digit(byte) else {
+      guard byte.isLetterOrDigit || byte == UInt8(ascii: "+") || byte == UInt8(ascii: "/") else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -134,7 +134,8 @@ enum GoBase64 {
     return digits % 4 == 0 ? nil : bytes.count - digits % 4
   }
 
-  /// `groupDigits` is the number of digits in the last group before the padding at `offset`.
+  /// Returns where the padding at `offset` is invalid, if anywhere. `groupDigits` is the number of
+  /// digits in the last group before it.
   private static func invalidPaddingOffset(_ bytes: [UInt8], _ offset: Int, _ groupDigits: Int)
     -> Int?
   {
@@ -148,32 +149,18 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
-  private static func isBase64Digit(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "a")...UInt8(ascii: "z"),
-      UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "+"), UInt8(ascii: "/"):
-      true
-    default: false
-    }
-  }
 }
 
 extension Quantity {
   /// Returns whether the text matches the Kubernetes regular expression for a quantity, even if its
   /// suffix is invalid.
   static func matchesPattern(_ text: String) -> Bool {
-    var rest = Array(text.utf8)[...]
-    if let first = rest.first, first == UInt8(ascii: "+") || first == UInt8(ascii: "-") {
-      rest = rest.dropFirst()
+    func withoutSign(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+      bytes.first.map("+-".utf8.contains) == true ? bytes.dropFirst() : bytes
     }
-    let number = rest.prefix { $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") || $0 == 0x2E }
-    rest = rest.dropFirst(number.count)
-    let letters = Set("eEinumkKMGTP".utf8)
-    rest = rest.drop { letters.contains($0) }
-    if let first = rest.first, first == UInt8(ascii: "+") || first == UInt8(ascii: "-") {
-      rest = rest.dropFirst()
-    }
-    return !number.isEmpty
-      && rest.allSatisfy { $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") }
+    let unsigned = withoutSign(Array(text.utf8)[...])
+    let suffix = unsigned.drop { $0.isDigit || $0 == UInt8(ascii: ".") }
+    let exponent = withoutSign(suffix.drop(while: "eEinumkKMGTP".utf8.contains))
+    return suffix.count < unsigned.count && exponent.allSatisfy(\.isDigit)
   }
 }

@@ -12,7 +12,6 @@ public struct Schema: Sendable {
   /// The built-in types, parsed at the first use.
   public static let kubernetes = Schema(SchemaReader.parseTypes(of: EmbeddedSchemaFiles.types))
 
-  /// Duplicate type names are a programmer error.
   private init(_ types: [TypeSchema]) {
     self.types = types.sorted { $0.name.compareBytes(to: $1.name) < 0 }
     var indices: [String: Int] = [:]
@@ -132,11 +131,11 @@ public final class TypeSchema: Sendable {
 
   public func field(_ name: String) -> FieldSchema? { index(ofField: name).map { fields[$0] } }
 
-  /// For so few names, a linear search is faster than hashing.
+  /// Returns an index into `fields`. For so few names, a linear search is faster than hashing.
   func index(ofField name: String) -> Int? { fieldNames.firstIndex { $0.hasSameBytes(of: name) } }
 
   /// The unqualified name, such as `DeploymentSpec`, as in Go's error messages.
   public var shortName: String {
-    String(name[(name.lastIndex(of: ".").map(name.index(after:)) ?? name.startIndex)...])
+    name.split(atLast: ".").map { String($0.after) } ?? name
   }
 }

@@ -7,18 +7,14 @@ extension TypeSchema {
   /// Returns the object as Go would decode and re-encode it: without nulls, with bytes in Base64
   /// without line breaks, with times in UTC and, except for MicroTime, in whole seconds, and with
   /// canonical quantities.
-  public func roundTripped(
-    _ object: JSONObject, dropsNullEntries: Bool = false, schema: Schema = .kubernetes
-  ) -> JSONObject {
-    canonicalized(
-      withoutNulls(object, dropsEntries: dropsNullEntries, schema: schema), schema: schema)
+  public func roundTripped(_ object: JSONObject, dropsNullEntries: Bool = false) -> JSONObject {
+    canonicalized(withoutNulls(object, dropsEntries: dropsNullEntries))
   }
 
   /// Does the same as `roundTripped`, but leaves nulls as they are.
-  public func canonicalized(_ object: JSONObject, schema: Schema = .kubernetes) -> JSONObject {
+  public func canonicalized(_ object: JSONObject) -> JSONObject {
     guard object.mayBeNonCanonical(under: "") else { return object }
-    return LeafRewriter(schema: schema, canonicalForm: Self.canonicalForm).applied(to: object, self)
-      ?? object
+    return LeafRewriter(canonicalForm: Self.canonicalForm).applied(to: object, self) ?? object
   }
 
   private static func canonicalForm(_ leaf: SchemaLeaf, _ text: String) -> String? {
@@ -39,12 +35,8 @@ extension TypeSchema {
 
   /// Returns the object with every quantity as an integer number of billionths, so that objects
   /// with the same amounts are equal (apiequality.Semantic).
-  public func withPlainQuantities(
-    _ object: JSONObject, schema: Schema = .kubernetes
-  ) -> JSONObject {
-    let rule = LeafRewriter(schema: schema) { leaf, text in
-      leaf == .quantity ? Quantity(text)?.plainText : nil
-    }
+  public func withPlainQuantities(_ object: JSONObject) -> JSONObject {
+    let rule = LeafRewriter { leaf, text in leaf == .quantity ? Quantity(text)?.plainText : nil }
     return rule.applied(to: object, self) ?? object
   }
 }
@@ -60,7 +52,6 @@ enum SchemaLeaf {
 /// Rewrites the leaf values of an object, guided by its type. The methods return nil if nothing
 /// changes, to avoid copies.
 private struct LeafRewriter {
-  let schema: Schema
   /// Returns the new text of a leaf, or nil to leave it unchanged.
   let canonicalForm: (SchemaLeaf, String) -> String?
 
@@ -80,7 +71,7 @@ private struct LeafRewriter {
     switch (type, value) {
     case (.bytes, .string(let text)): return rewrittenLeaf(.bytes, text)
     case (.object(let name), _):
-      guard let type = schema.type(name) else { return nil }
+      guard let type = Schema.kubernetes.type(name) else { return nil }
       switch (type.form, value) {
       case (.fields, .object(let object)): return applied(to: object, type).map(JSONValue.object)
       case (.time, .string(let text)): return rewrittenLeaf(.time, text)
@@ -91,22 +82,8 @@ private struct LeafRewriter {
           JSONValue.string)
       default: return nil
       }
-    case (.list(let type), .array(let elements)):
-      var result: [JSONValue]?
-      for (index, element) in elements.enumerated() {
-        guard let value = applied(to: element, type) else { continue }
-        result = result ?? elements
-        result?[index] = value
-      }
-      return result.map(JSONValue.array)
-    case (.map(let type), .object(let entries)):
-      var result: JSONObject?
-      for entry in entries.members {
-        guard let value = applied(to: entry.value, type) else { continue }
-        result = result ?? entries
-        result?[entry.name] = value
-      }
-      return result.map(JSONValue.object)
+    case (.list(let element), .array), (.map(let element), .object):
+      return value.replacingChildren { applied(to: $0, element) }
     default: return nil
     }
   }

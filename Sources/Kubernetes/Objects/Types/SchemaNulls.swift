@@ -9,16 +9,13 @@ extension TypeSchema {
   ///
   /// Unknown fields and untyped values are unchanged. With `dropsEntries`, null map entries are
   /// removed, as kubectl does before it sends an object.
-  func withoutNulls(
-    _ object: JSONObject, dropsEntries: Bool = false, schema: Schema = .kubernetes
-  ) -> JSONObject {
+  func withoutNulls(_ object: JSONObject, dropsEntries: Bool = false) -> JSONObject {
     guard JSONValue.object(object).containsNull else { return object }
-    return NullRemover(schema: schema, dropsEntries: dropsEntries).applied(to: object, self)
+    return NullRemover(dropsEntries: dropsEntries).applied(to: object, self)
   }
 }
 
 private struct NullRemover {
-  let schema: Schema
   let dropsEntries: Bool
 
   func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject {
@@ -33,7 +30,7 @@ private struct NullRemover {
   private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue {
     switch (type, value) {
     case (.object(let name), .object(let object)):
-      guard let type = schema.membersType(of: name) else { return value }
+      guard let type = Schema.kubernetes.membersType(of: name) else { return value }
       return .object(applied(to: object, type))
     case (.list(let element), .array(let elements)):
       return .array(elements.map { entryWithoutNulls($0, element) })
@@ -61,7 +58,7 @@ private struct NullRemover {
     case .boolean: false
     case .any, .list, .map: .null
     case .object(let name):
-      switch schema.type(name)?.form {
+      switch Schema.kubernetes.type(name)?.form {
       case .fields: [:]
       case .quantity: "0"
       case .intOrString: 0

@@ -93,7 +93,6 @@ enum SchemaReader {
   }
 
   private static func parseField(_ words: [ArraySlice<UInt8>]) -> FieldSchema {
-    var list: String?
     var options = FieldOptions()
     for (index, word) in words.enumerated().dropFirst(4) {
       let (name, value) = parseOption(word)
@@ -102,7 +101,7 @@ enum SchemaReader {
       case "pointer": options.isPointer = true
       case "omitempty": options.omitsEmpty = true
       case "omitzero": options.omitsZero = true
-      case "list": list = value
+      case "list": options.list = value
       case "keys": options.keys = splitAtCommas(value)
       case "patch": options.patch = parsePatchStrategy(value)
       case "mergekey": options.mergeKey = value
@@ -114,11 +113,11 @@ enum SchemaReader {
         let rest = words[index...].joined(separator: [UInt8(ascii: " ")])
         options.allowed = string(ArraySlice(rest)).dropFirst("enum=".count)
           .split(byte: "|", omittingEmptySubsequences: false).map(String.init)
-        return options.makeFieldSchema(words, list: list)
+        return options.makeFieldSchema(words)
       default: trapOnUnknownWord("option", word)
       }
     }
-    return options.makeFieldSchema(words, list: list)
+    return options.makeFieldSchema(words)
   }
 
   private struct FieldOptions {
@@ -126,6 +125,7 @@ enum SchemaReader {
     var isPointer = false
     var omitsEmpty = false
     var omitsZero = false
+    var list: String?
     var keys: [String] = []
     var patch = FieldSchema.PatchStrategy()
     var mergeKey: String?
@@ -134,7 +134,7 @@ enum SchemaReader {
     var defaultValue: JSONValue?
     var allowed: [String] = []
 
-    func makeFieldSchema(_ words: [ArraySlice<UInt8>], list: String?) -> FieldSchema {
+    func makeFieldSchema(_ words: [ArraySlice<UInt8>]) -> FieldSchema {
       FieldSchema(
         name: string(words[1]), type: parseFieldType(words[2]),
         wire: parseWireLocation(string(words[3])), wireType: wireType, isRequired: isRequired,

@@ -4,7 +4,7 @@ public import JSON
 /// Validates a value against its schema type. It accepts any input and reports mismatches; it never
 /// traps.
 public struct SchemaValidator {
-  private let schema: Schema
+  private let schema = Schema.kubernetes
   private let requiresFields: Bool
   private let onlyDecodes: Bool
   private let problemsMax: Int
@@ -27,30 +27,23 @@ public struct SchemaValidator {
   /// other problems of their object. Null is treated as missing, as in Go. In Kubernetes, required
   /// fields are checked by validation, not by decoding.
   public static func problems(
-    in object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes,
-    requiresFields: Bool = true, problemsMax: Int = 32
+    in object: JSONObject, type: TypeSchema, requiresFields: Bool = true, problemsMax: Int = 32
   ) -> [SchemaProblem] {
-    var check = SchemaValidator(
-      schema: schema, requiresFields: requiresFields, problemsMax: problemsMax)
+    var check = SchemaValidator(requiresFields: requiresFields, problemsMax: problemsMax)
     check.check(object, type)
     return check.problems
   }
 
   /// Returns the first value that cannot be decoded, because it has the wrong type or format.
   /// Unknown fields, missing fields and strings that only validation rejects are not reported.
-  public static func firstDecodingProblem(
-    in object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes
-  ) -> SchemaProblem? {
-    var check = SchemaValidator(
-      schema: schema, requiresFields: false, onlyDecodes: true, problemsMax: 1)
+  public static func firstDecodingProblem(in object: JSONObject, type: TypeSchema) -> SchemaProblem?
+  {
+    var check = SchemaValidator(requiresFields: false, onlyDecodes: true, problemsMax: 1)
     check.check(object, type)
     return check.problems.first
   }
 
-  private init(
-    schema: Schema, requiresFields: Bool, onlyDecodes: Bool = false, problemsMax: Int
-  ) {
-    self.schema = schema
+  private init(requiresFields: Bool, onlyDecodes: Bool = false, problemsMax: Int) {
     self.requiresFields = requiresFields
     self.onlyDecodes = onlyDecodes
     self.problemsMax = max(1, problemsMax)
@@ -276,50 +269,31 @@ public struct SchemaValidator {
 
 extension SchemaValidator {
   /// Returns the object without unknown fields. Values of the wrong type are kept.
-  public static func pruned(
-    _ object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes
-  ) -> JSONObject {
+  public static func pruned(_ object: JSONObject, type: TypeSchema) -> JSONObject {
     JSONObject(
       distinct: object.members.compactMap { member in
         type.field(member.name).map {
-          JSONObject.Member(name: member.name, value: pruned(member.value, $0.type, schema))
+          JSONObject.Member(name: member.name, value: pruned(member.value, $0.type))
         }
       })
   }
 
-  private static func pruned(_ value: JSONValue, _ type: FieldType, _ schema: Schema) -> JSONValue {
+  private static func pruned(_ value: JSONValue, _ type: FieldType) -> JSONValue {
     switch (type, value) {
-    case (.object(let name), _):
-      guard let type = schema.type(name) else { return value }
-      return pruned(value, type, schema)
-    case (.list(let element), .array(let elements)):
-      return .array(elements.map { pruned($0, element, schema) })
-    case (.map(let element), .object(let entries)):
-      var result = entries
-      for member in entries.members {
-        result[member.name] = pruned(member.value, element, schema)
-      }
-      return .object(result)
-    case (.string, _), (.bytes, _), (.int32, _), (.int64, _), (.double, _), (.boolean, _),
-      (.any, _), (.list, _), (.map, _):
-      return value
+    case (.object(let name), _): Schema.kubernetes.type(name).map { pruned(value, $0) } ?? value
+    case (.list(let element), .array), (.map(let element), .object):
+      value.replacingChildren { pruned($0, element) as JSONValue } ?? value
+    default: value
     }
   }
 
-  private static func pruned(
-    _ value: JSONValue, _ type: TypeSchema, _ schema: Schema
-  ) -> JSONValue {
+  private static func pruned(_ value: JSONValue, _ type: TypeSchema) -> JSONValue {
     switch (type.form, value) {
-    case (.fields, .object(let object)):
-      return .object(pruned(object, type: type, schema: schema))
+    case (.fields, .object(let object)): .object(pruned(object, type: type))
     case (.schemaOrSchemas, .object), (.schemaOrBoolean, .object), (.schemaOrStrings, .object):
-      return pruned(value, .object(schemaProperties), schema)
-    case (.schemaOrSchemas, .array):
-      return pruned(value, .list(.object(schemaProperties)), schema)
-    case (.fields, _), (.quantity, _), (.intOrString, _), (.time, _), (.microTime, _),
-      (.duration, _), (.any, _), (.anyObject, _), (.schemaOrSchemas, _), (.schemaOrBoolean, _),
-      (.schemaOrStrings, _):
-      return value
+      pruned(value, .object(schemaProperties))
+    case (.schemaOrSchemas, .array): pruned(value, .list(.object(schemaProperties)))
+    default: value
     }
   }
 }

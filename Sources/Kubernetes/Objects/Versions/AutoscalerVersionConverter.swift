@@ -48,17 +48,8 @@ enum AutoscalerVersionConverter {
       }
       result["status"] = .object(status)
     }
-    if !additions.isEmpty { addAnnotations(&result, additions) }
+    for (name, value) in additions { result.metadata.annotations[name] = value.text() }
     return result
-  }
-
-  private static func addAnnotations(_ object: inout JSONObject, _ additions: [(String, JSONValue)])
-  {
-    var meta = object["metadata"]?.object ?? JSONObject()
-    var annotations = meta["annotations"]?.object ?? JSONObject()
-    for (name, value) in additions { annotations[name] = .string(value.text()) }
-    meta["annotations"] = .object(annotations)
-    object["metadata"] = .object(meta)
   }
 
   /// Returns the CPU utilization percentage from a spec's `target` or a status's `current`.
@@ -99,10 +90,7 @@ enum AutoscalerVersionConverter {
       setIfPresent("targetAverageValue", target?["averageValue"])
     default: return metric
     }
-    return .object(
-      JSONObject([
-        .init(name: "type", value: metric["type"] ?? ""), .init(name: field, value: .object(flat)),
-      ]))
+    return ["type": metric["type"] ?? "", field: .object(flat)]
   }
 
   private static let sources = ["resource", "containerResource", "pods", "object", "external"]
@@ -205,22 +193,13 @@ enum AutoscalerVersionConverter {
         ("AverageValue", "averageValue", flat["targetAverageValue"]))
     default: return metric
     }
-    return .object(
-      JSONObject([
-        .init(name: "type", value: metric["type"] ?? ""),
-        .init(name: field, value: .object(source)),
-      ]))
+    return ["type": metric["type"] ?? "", field: .object(source)]
   }
 
   /// Returns a metric target from the first choice that has a value.
   private static func metricTarget(_ choices: (String, String, JSONValue?)...) -> JSONValue {
     for (type, name, value) in choices {
-      if let value, !value.isNull {
-        return .object(
-          JSONObject([
-            .init(name: "type", value: .string(type)), .init(name: name, value: value),
-          ]))
-      }
+      if let value, !value.isNull { return ["type": .string(type), name: value] }
     }
     return [:]
   }

@@ -1,8 +1,7 @@
 import JSON
 import Objects
 
-/// The current position of a traversal. It is stored as parts, which are formatted only for an
-/// error.
+/// The path of the value that a validator is visiting. It is formatted only for an error.
 struct FieldPath {
   private var parts: [Part]
 
@@ -63,5 +62,18 @@ struct FieldErrorCollector {
     for part in parts { path.push(part) }
     body(&self)
     for _ in parts { path.pop() }
+  }
+}
+
+/// A validator that walks a CustomResourceDefinition's schema and collects errors with their paths.
+protocol SchemaWalker {
+  var findings: FieldErrorCollector { get set }
+}
+
+extension SchemaWalker {
+  mutating func withPath(_ parts: FieldPath.Part..., body: (inout Self) -> Void) {
+    for part in parts { findings.path.push(part) }
+    body(&self)
+    for _ in parts { findings.path.pop() }
   }
 }

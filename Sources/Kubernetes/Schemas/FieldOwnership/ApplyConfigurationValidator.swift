@@ -21,9 +21,7 @@ struct ApplyConfigurationValidator {
     return "errors:" + check.problems.map { "\n  \($0)" }.joined()
   }
 
-  private init(walker: FieldWalker) {
-    self.walker = walker
-  }
+  private init(walker: FieldWalker) { self.walker = walker }
 
   /// Whether the object is of a custom kind, whose values Kubernetes formats differently in errors.
   private var isCustom: Bool { walker.shapes.root != nil }
@@ -157,8 +155,7 @@ extension JSONValue {
       switch self {
       case .string(let text): GoStringFormatting.quoted(text)
       case .null: "interface {}(nil)"
-      case .bool, .number: text()
-      case .array, .object: text()
+      case .bool, .number, .array, .object: text()
       }
     return "&value.valueUnstructured{Value:\(inner)}"
   }

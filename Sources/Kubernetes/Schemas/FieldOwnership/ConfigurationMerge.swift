@@ -41,11 +41,9 @@ extension FieldWalker {
     for (index, value) in applied.enumerated() {
       if let path = Self.pathElement(of: value, keys: keys) { positions[path] = index }
     }
+    let appliedIndices = live.map { Self.pathElement(of: $0, keys: keys).flatMap { positions[$0] } }
     var liveMatches: [Int: JSONValue] = [:]
-    for value in live {
-      guard let index = Self.pathElement(of: value, keys: keys).flatMap({ positions[$0] }) else {
-        continue
-      }
+    for case (let value, let index?) in zip(live, appliedIndices) {
       // Live elements with the same key are all replaced by the applied one.
       liveMatches[index] = liveMatches[index] == nil ? value : JSONValue.null
     }
@@ -58,10 +56,9 @@ extension FieldWalker {
         next += 1
       }
     }
-    let shared = liveMatches.keys.sorted()
-    var nextShared = shared[...]
-    for value in live {
-      guard let index = Self.pathElement(of: value, keys: keys).flatMap({ positions[$0] }) else {
+    var nextShared = liveMatches.keys.sorted()[...]
+    for (value, index) in zip(live, appliedIndices) {
+      guard let index else {
         result.append(value)
         continue
       }

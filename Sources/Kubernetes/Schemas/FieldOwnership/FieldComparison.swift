@@ -3,8 +3,8 @@ import JSON
 /// The fields that a write changes or removes (structured-merge-diff Compare).
 struct FieldComparison: Equatable {
   /// The fields that were added or have a different value.
-  private(set) var changed = FieldSet()
-  private(set) var removed = FieldSet()
+  private(set) var changed: FieldSet
+  private(set) var removed: FieldSet
 
   var isEmpty: Bool { changed.isEmpty && removed.isEmpty }
 

@@ -13,9 +13,7 @@ public struct FieldManager: Hashable, Sendable {
     case update = "Update"
   }
 
-  public init(
-    name: String, operation: Operation, apiVersion: String, subresource: String = ""
-  ) {
+  public init(name: String, operation: Operation, apiVersion: String, subresource: String = "") {
     self.name = name
     self.operation = operation
     self.apiVersion = apiVersion

@@ -169,36 +169,25 @@ extension FieldSet {
   }
 
   /// Merges both sets in a single pass, element by element, and omits empty nodes.
-  private func combined(
-    with other: FieldSet, _ combine: (Node?, Node?) -> Node?
-  ) -> FieldSet {
+  private func combined(with other: FieldSet, _ combine: (Node?, Node?) -> Node?) -> FieldSet {
     var result: [Node] = []
     result.reserveCapacity(nodes.count)
     var left = 0
     var right = 0
     while left < nodes.count || right < other.nodes.count {
-      let node: Node?
-      if left == nodes.count {
-        node = combine(nil, other.nodes[right])
-        right += 1
-      } else if right == other.nodes.count {
-        node = combine(nodes[left], nil)
-        left += 1
-      } else {
-        switch PathElement.compare(nodes[left].element, other.nodes[right].element) {
-        case .before:
-          node = combine(nodes[left], nil)
-          left += 1
-        case .after:
-          node = combine(nil, other.nodes[right])
-          right += 1
-        case .same:
-          node = combine(nodes[left], other.nodes[right])
-          left += 1
-          right += 1
+      let order: PathElement.Order =
+        if left == nodes.count {
+          .after
+        } else if right == other.nodes.count {
+          .before
+        } else {
+          PathElement.compare(nodes[left].element, other.nodes[right].element)
         }
-      }
+      let node = combine(
+        order == .after ? nil : nodes[left], order == .before ? nil : other.nodes[right])
       if let node, !node.isEmpty { result.append(node) }
+      if order != .after { left += 1 }
+      if order != .before { right += 1 }
     }
     return FieldSet(ascending: result)
   }
@@ -223,10 +212,8 @@ extension FieldSet {
       members.append(JSONObject.Member(name: ".", value: .object(JSONObject())))
     }
     for node in nodes {
-      members.append(
-        JSONObject.Member(
-          name: node.element.memberName,
-          value: .object(node.children.json(isMember: node.isMember))))
+      let children = node.children.json(isMember: node.isMember)
+      members.append(JSONObject.Member(name: node.element.memberName, value: .object(children)))
     }
     return JSONObject(distinct: members)
   }

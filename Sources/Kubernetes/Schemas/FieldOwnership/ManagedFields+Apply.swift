@@ -25,7 +25,7 @@ extension ManagedFields {
     let operation = try ApplyOperation(configuration, live, kind, manager, now)
     do throws(ApplyFailure) { return try operation.mergedObject(force: force) } catch {
       guard case .conflicts(let conflicts) = error else { throw error }
-      let rest = operation.withoutLastAppliedConflicts(conflicts)
+      let rest = operation.unresolved(conflicts)
       guard rest.isEmpty else { throw .conflicts(rest) }
       return try operation.mergedObject(force: true)
     }
@@ -130,11 +130,11 @@ extension ManagedFields {
     ) -> JSONObject {
       guard !before.isEmpty else { return merged }
       let previouslyApplied = walker.includingParentFields(before, shape)
-      let all = walker.includingParentFields(walker.fields(of: merged, shape), shape)
       let claimed = walker.includingParentFields(retained, shape)
       func remainingFields(_ object: JSONObject) -> FieldSet {
         walker.includingParentFields(walker.fields(of: object, shape), shape)
       }
+      let all = remainingFields(merged)
       let without = walker.removing(previouslyApplied, from: merged, shape)
       let unclaimed = all.subtracting(remainingFields(without).union(claimed))
       let withClaimed = walker.removing(unclaimed, from: merged, shape)
@@ -184,25 +184,20 @@ extension ManagedFields {
 
     // MARK: - Migration from client-side apply
 
-    /// Removes the conflicts on fields that still have their value from the last-applied
-    /// annotation, so that `kubectl apply --server-side` takes over from `kubectl apply`
-    /// (fieldmanager lastAppliedManager).
-    func withoutLastAppliedConflicts(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure
-      .Conflict]
-    {
-      guard manager.name == "kubectl", let live, let lastApplied = lastApplied(in: live) else {
-        return conflicts
-      }
+    /// Returns the conflicts, except those on fields that still have their value from the
+    /// last-applied annotation, so that `kubectl apply --server-side` takes over from
+    /// `kubectl apply` (fieldmanager lastAppliedManager).
+    func unresolved(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
+      guard manager.name == "kubectl", let live,
+        let lastApplied = LastAppliedAnnotation.manifest(of: live),
+        lastApplied["apiVersion"]?.string == kind.apiVersion
+      else { return conflicts }
       let comparison = FieldComparison(from: lastApplied, to: live, shape, walker)
       let ownedFields = walker.fields(of: lastApplied, shape).subtracting(comparison.changed)
         .subtracting(comparison.removed)
       return conflicts.filter { !ownedFields.contains($0.path) }
     }
 
-    private func lastApplied(in live: JSONObject) -> JSONObject? {
-      guard let manifest = LastAppliedAnnotation.manifest(of: live) else { return nil }
-      return manifest["apiVersion"]?.string == kind.apiVersion ? manifest : nil
-    }
   }
 
   /// Removes the changed and removed fields from other managers. Throws if another manager owns a

@@ -32,9 +32,8 @@ public struct ManagedFields: Equatable, Sendable {
     public var fields: FieldSet {
       get {
         switch storage {
-        case .fields(let fields): return fields
-        case .text(let text):
-          return (try? FieldSet(text)) ?? FieldSet()
+        case .fields(let fields): fields
+        case .text(let text): (try? FieldSet(text)) ?? FieldSet()
         }
       }
       set { storage = .fields(newValue) }
@@ -164,12 +163,8 @@ extension ManagedFields.Entry {
 
   /// Removes these paths. An entry that has none of them stays unparsed.
   mutating func remove(_ paths: FieldSet) {
-    switch storage {
-    case .text(let text):
-      if Self.containsNone(paths, text) { return }
-      fields = fields.subtracting(paths)
-    case .fields(let fields): storage = .fields(fields.subtracting(paths))
-    }
+    if case .text(let text) = storage, Self.containsNone(paths, text) { return }
+    fields = fields.subtracting(paths)
   }
 
   /// Returns true only if a `fieldsV1` has none of the paths. It must cost less than decoding the
@@ -204,7 +199,7 @@ extension FieldManager {
   struct Identity: Hashable {
     let name: ExactString
     let subresource: ExactString
-    /// Nil for an applier.
+    /// Nil if the manager's operation is Apply.
     let apiVersion: ExactString?
   }
 

@@ -85,11 +85,9 @@ struct MergeShapes: Sendable {
     types = schema.types.map { type in
       StructFields(
         type.fields.map { ($0.name, Self.shape(of: $0, schema, indices)) },
-        zero: type.fields.compactMap { Self.zeroValueMember(of: $0, schema) })
+        zero: type.fields.compactMap { Self.zeroMember(of: $0, schema) })
     }
   }
-
-  init(extending base: MergeShapes) { self = base }
 
   static func forKind(_ kind: Kind) -> MergeShapes {
     guard let version = kind.custom?.version else { return .kubernetes }
@@ -181,14 +179,12 @@ struct MergeShapes: Sendable {
   }
 
   /// Returns the JSON member for a field's zero value, or nil if JSON omits it.
-  private static func zeroValueMember(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member?
-  {
+  private static func zeroMember(of field: FieldSchema, _ schema: Schema) -> JSONObject.Member? {
     if case .object(let name) = field.type, let type = schema.type(name), !field.isPointer {
       switch type.form {
       case .fields:
-        return JSONObject.Member(
-          name: field.name,
-          value: .object(JSONObject(type.fields.compactMap { zeroValueMember(of: $0, schema) })))
+        let members = type.fields.compactMap { zeroMember(of: $0, schema) }
+        return JSONObject.Member(name: field.name, value: .object(JSONObject(members)))
       case .time, .microTime: return field.omitsZero ? nil : .init(name: field.name, value: .null)
       case .quantity, .intOrString, .duration, .any, .anyObject, .schemaOrSchemas,
         .schemaOrBoolean, .schemaOrStrings:

@@ -3,11 +3,11 @@ import JSON
 /// Builds a custom kind's shapes from its structural schema (kube-openapi schemaconv).
 extension MergeShapes {
   init(customSchema schema: JSONObject) {
-    self.init(extending: .kubernetes)
+    self = .kubernetes
     root = objectShape(of: .object(schema), isResource: true, isAtomic: false)
   }
 
-  /// The parser's depth limit for schemas bounds this recursion.
+  /// Converts a schema recursively. The JSON parser's depth limit bounds the recursion.
   private mutating func shape(ofCustom schema: JSONValue?) -> MergeShape {
     guard let schema, schema.object != nil else { return .unknown }
     if schema["x-kubernetes-int-or-string"] == true { return .leaf(.scalar) }

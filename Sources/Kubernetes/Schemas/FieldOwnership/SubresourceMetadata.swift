@@ -15,8 +15,7 @@ public enum SubresourceMetadata {
     // Old kubelets corrupt owner references.
     case "pods": ["ownerReferences"]
     case "apiservices", "flowschemas", "prioritylevelconfigurations", "resourceclaims",
-      "servicecidrs",
-      "validatingadmissionpolicies", "volumeattachments":
+      "servicecidrs", "validatingadmissionpolicies", "volumeattachments":
       fields
     default: kind.isCustom ? fields : []
     }

@@ -12,10 +12,8 @@ extension TableDefinition {
   ]) { row in
     [
       row.name, .string(jobStatus(of: row)), .string(jobCompletions(of: row)),
-      .string(jobDuration(of: row)),
-    ]
-      + [row.age] + containerCells(row.spec?["template"]?["spec"])
-      + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
+      .string(jobDuration(of: row)), row.age,
+    ] + templateCells(row) + [row.selector]
   }
 
   private static func jobStatus(of row: TableRow) -> String {
@@ -25,10 +23,8 @@ extension TableDefinition {
     if isConditionTrue("Complete") { return "Complete" }
     if isConditionTrue("Failed") { return "Failed" }
     if row.object.meta.isBeingDeleted { return "Terminating" }
-    for type in ["Suspended", "FailureTarget", "SuccessCriteriaMet"] where isConditionTrue(type) {
-      return type
-    }
-    return "Running"
+    let types = ["Suspended", "FailureTarget", "SuccessCriteriaMet"]
+    return types.first(where: isConditionTrue) ?? "Running"
   }
 
   private static func jobCompletions(of row: TableRow) -> String {

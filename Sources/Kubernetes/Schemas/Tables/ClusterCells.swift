@@ -23,8 +23,7 @@ extension TableDefinition {
   ]) { row in
     let conditions = row.json["conditions"]?.array ?? []
     let health = conditions.first { $0["type"]?.string == "Healthy" }
-    let state =
-      health.map { $0["status"]?.string == "True" ? "Healthy" : "Unhealthy" } ?? "Unknown"
+    let state = health.map { $0["status"]?.string == "True" ? "Healthy" : "Unhealthy" } ?? "Unknown"
     return [
       row.name, .string(state), .string(health?["message"]?.string ?? ""),
       .string(health?["error"]?.string ?? ""),

@@ -41,8 +41,7 @@ enum EventCells {
     let component = json["source"]?["component"]?.string ?? ""
     let host = json["source"]?["host"]?.string ?? ""
     if component.isEmpty {
-      let parts = [json["reportingComponent"], json["reportingInstance"]]
-        .compactMap { $0?.string }
+      let parts = ["reportingComponent", "reportingInstance"].compactMap { json[$0]?.string }
       return parts.filter { !$0.isEmpty }.joined(separator: ", ")
     }
     return host.isEmpty ? component : "\(component), \(host)"

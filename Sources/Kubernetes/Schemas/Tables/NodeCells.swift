@@ -15,30 +15,23 @@ enum NodeCells {
   ]
 
   @Sendable static func cells(_ row: TableRow) -> [JSONValue] {
-    let object = row.object
-    let info = object.json["status"]?["nodeInfo"]
+    let info = row.status?["nodeInfo"]
     func infoField(_ name: String) -> String {
       let text = info?[name]?.string ?? ""
       return text.isEmpty ? CellPlaceholder.unknown : text
     }
     return [
-      row.name, .string(statusText(object)), .string(rolesText(object.meta.labels)), row.age,
-      .string(info?["kubeletVersion"]?.string ?? ""), .string(address("InternalIP", object)),
-      .string(address("ExternalIP", object)), .string(infoField("osImage")),
+      row.name, .string(statusText(row)), .string(rolesText(row.object.meta.labels)), row.age,
+      .string(info?["kubeletVersion"]?.string ?? ""), .string(address("InternalIP", row)),
+      .string(address("ExternalIP", row)), .string(infoField("osImage")),
       .string(infoField("kernelVersion")), .string(infoField("containerRuntimeVersion")),
     ]
   }
 
-  private static func statusText(_ object: StoredObject) -> String {
-    let ready = object.json["status"]?["conditions"]?.array?
-      .first { $0["type"]?.string == "Ready" }
-    let text: String
-    switch ready?["status"]?.string {
-    case "True": text = "Ready"
-    case .some: text = "NotReady"
-    case nil: text = "Unknown"
-    }
-    return text + (object.node?.isUnschedulable == true ? ",SchedulingDisabled" : "")
+  private static func statusText(_ row: TableRow) -> String {
+    let ready = row.condition("Ready")?["status"]?.string
+    let text = ready.map { $0 == "True" ? "Ready" : "NotReady" } ?? "Unknown"
+    return text + (row.object.node?.isUnschedulable == true ? ",SchedulingDisabled" : "")
   }
 
   private static func rolesText(_ labels: [String: String]) -> String {
@@ -54,9 +47,8 @@ enum NodeCells {
     return roles.isEmpty ? CellPlaceholder.none : roles.sorted().joined(separator: ",")
   }
 
-  private static func address(_ type: String, _ object: StoredObject) -> String {
-    let addresses = object.json["status"]?["addresses"]?.array ?? []
-    let found = addresses.first { $0["type"]?.string == type }
+  private static func address(_ type: String, _ row: TableRow) -> String {
+    let found = row.status?["addresses"]?.array?.first { $0["type"]?.string == type }
     return found?["address"]?.string ?? CellPlaceholder.none
   }
 }

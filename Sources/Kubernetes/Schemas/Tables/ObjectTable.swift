@@ -37,9 +37,7 @@ public struct ObjectTable: Sendable {
         ?? "Custom resource definition column (in JSONPath format): \(path)"
     }
 
-    init(
-      _ name: String, format: String = "", priority: Int64 = 0, _ description: String
-    ) {
+    init(_ name: String, format: String = "", priority: Int64 = 0, _ description: String) {
       self.name = name
       type = .string
       self.format = format
@@ -48,7 +46,7 @@ public struct ObjectTable: Sendable {
     }
   }
 
-  /// The declared type of a column's cells. Kubernetes' own cells do not always match it.
+  /// The declared type of a column's cells. As in Kubernetes, not all cells match it.
   public enum CellType: String, Sendable {
     case string
     case integer
@@ -58,7 +56,7 @@ public struct ObjectTable: Sendable {
   }
 
   public let kind: Kind
-  /// The name is first, except for events, where it is last.
+  /// The columns. The object's name is first, except for events, where it is last.
   public let columns: [Column]
   private let makeCells: @Sendable (TableRow) -> [JSONValue]
 
@@ -110,14 +108,12 @@ struct TableDefinition: Sendable {
   let columns: [ObjectTable.Column]
   let cells: @Sendable (TableRow) -> [JSONValue]
 
-  init(
-    _ columns: [ObjectTable.Column], _ cells: @escaping @Sendable (TableRow) -> [JSONValue]
-  ) {
+  init(_ columns: [ObjectTable.Column], _ cells: @escaping @Sendable (TableRow) -> [JSONValue]) {
     self.columns = columns
     self.cells = cells
   }
 
-  /// A kind without specific columns shows its creation time.
+  /// Returns a built-in kind's table. One without specific columns shows the creation time.
   static subscript(kind: Kind) -> TableDefinition { table[kind.directory] ?? plain }
 
   private static let plain = TableDefinition(
@@ -142,6 +138,7 @@ struct TableRow {
   var name: JSONValue { .string(object.meta.name) }
   var age: JSONValue { .string(AgeFormatter.text(since: object.meta.creationTime, now: now)) }
 
+  var selector: JSONValue { .string(LabelSelectorFormatter.format(spec?["selector"])) }
   var spec: JSONValue? { json["spec"] }
   var status: JSONValue? { json["status"] }
 
@@ -188,9 +185,7 @@ enum CellListFormatter {
   /// The first `max` of `count` elements, and the number of the others: `80,81,82 + 1 more...`
   static func truncatedList(
     _ elements: [String], of count: Int? = nil, max: Int = 3, separator: String = ","
-  )
-    -> String
-  {
+  ) -> String {
     let shown = elements.prefix(max).joined(separator: separator)
     let others = (count ?? elements.count) - max
     return others > 0 ? "\(shown) + \(others) more..." : shown

@@ -52,8 +52,7 @@ struct PodCells {
   }
 
   var cells: [JSONValue] {
-    let address =
-      status?["podIPs"]?[0]?["ip"]?.string ?? status?["podIP"]?.string ?? ""
+    let address = status?["podIPs"]?[0]?["ip"]?.string ?? status?["podIP"]?.string ?? ""
     return [
       .string(object.meta.name), .string("\(ready)/\(total)"), .string(reason),
       .string(restartText), .string(AgeFormatter.text(since: object.meta.creationTime, now: now)),
@@ -150,7 +149,7 @@ struct PodCells {
   }
 
   private static func lastTerminationTime(_ container: JSONValue) -> WallTime? {
-    container["lastState"]?["terminated"]?["finishedAt"]?.string.flatMap(WallTime.init(rfc3339:))
+    TableRow.parseTime(container["lastState"]?["terminated"]?["finishedAt"])
   }
 
   private static func later(_ left: WallTime?, _ right: WallTime?) -> WallTime? {

@@ -27,7 +27,7 @@ extension TableDefinition {
     [
       row.name, readyReplicasCell(row), row.statusCount("updatedReplicas"),
       row.statusCount("availableReplicas"), row.age,
-    ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
+    ] + templateCells(row) + [row.selector]
   }
 
   private static func readyReplicasCell(_ row: TableRow) -> JSONValue {
@@ -37,9 +37,7 @@ extension TableDefinition {
 
   private static let replicaSet = TableDefinition(
     [.name, desired, current, ready, .age] + template
-  ) {
-    replicaCells($0) + [.string(LabelSelectorFormatter.format($0.spec?["selector"]))]
-  }
+  ) { replicaCells($0) + [$0.selector] }
 
   private static let replicationController = TableDefinition(
     [.name, desired, current, ready, .age] + template
@@ -71,7 +69,7 @@ extension TableDefinition {
       row.statusCount("updatedNumberScheduled"), row.statusCount("numberAvailable"),
       .string(CellListFormatter.formatLabels(row.spec?["template"]?["spec"]?["nodeSelector"])),
       row.age,
-    ] + templateCells(row) + [.string(LabelSelectorFormatter.format(row.spec?["selector"]))]
+    ] + templateCells(row) + [row.selector]
   }
 
   private static let controllerRevision = TableDefinition([
@@ -127,7 +125,7 @@ extension TableDefinition {
     ]
   }
 
-  private static func templateCells(_ row: TableRow) -> [JSONValue] {
+  static func templateCells(_ row: TableRow) -> [JSONValue] {
     containerCells(row.spec?["template"]?["spec"])
   }
 
@@ -149,8 +147,7 @@ enum LabelSelectorFormatter {
     }
     for expression in object["matchExpressions"]?.array ?? [] {
       guard let key = expression["key"]?.string else { continue }
-      let values = (expression["values"]?.array ?? []).compactMap(\.string).sorted()
-        .joined(separator: ",")
+      let values = CellListFormatter.strings(expression["values"]).sorted().joined(separator: ",")
       switch expression["operator"]?.string {
       case "In": terms.append((key, "\(key) in (\(values))"))
       case "NotIn": terms.append((key, "\(key) notin (\(values))"))
@@ -182,25 +179,19 @@ enum MetricCells {
     let target = metric[field]?["target"]
     let current = measured?[field]?["current"]
     let name = metric[field]?["name"]?.string ?? ""
+    let currentAverage = quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown
+    let targetAverage = quantityText(target?["averageValue"])
     switch type {
     case "Resource", "ContainerResource":
-      if let average = quantityText(target?["averageValue"]) {
-        return
-          "\(name): \(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average)"
-      }
+      if let targetAverage { return "\(name): \(currentAverage)/\(targetAverage)" }
       let percent = { (value: JSONValue?) in value?.int64.map { "\($0)%" } }
       return "\(name): \(percent(current?["averageUtilization"]) ?? CellPlaceholder.unknown)/"
         + (percent(target?["averageUtilization"]) ?? "<auto>")
-    case "Pods":
-      return "\(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/"
-        + (quantityText(target?["averageValue"]) ?? "")
+    case "Pods": return "\(currentAverage)/\(targetAverage ?? "")"
     default:
-      if let average = quantityText(target?["averageValue"]) {
-        return
-          "\(quantityText(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average) (avg)"
-      }
-      return
-        "\(quantityText(current?["value"]) ?? CellPlaceholder.unknown)/\(quantityText(target?["value"]) ?? "")"
+      if let targetAverage { return "\(currentAverage)/\(targetAverage) (avg)" }
+      let currentValue = quantityText(current?["value"]) ?? CellPlaceholder.unknown
+      return "\(currentValue)/\(quantityText(target?["value"]) ?? "")"
     }
   }
 

@@ -3,8 +3,8 @@ import JSON
 import Objects
 
 /// Checks that each default is valid for its own schema and has no fields that would be pruned.
-struct DefaultsValidator {
-  private var findings: FieldErrorCollector
+struct DefaultsValidator: SchemaWalker {
+  var findings: FieldErrorCollector
   /// All defaults of a schema share the budgets that one object has for its values and rules.
   private var values = ValueValidator()
   private var rules = RuleEvaluator()
@@ -17,30 +17,23 @@ struct DefaultsValidator {
 
   private mutating func checkDefaults(_ node: SchemaNode, isInMetadata: Bool) {
     guard node.features.contains(.defaults), findings.errors.count < FieldErrorCollector.errorsMax
-    else {
-      return
-    }
+    else { return }
     if let value = node.defaultValue {
-      findings.path.push(.field("default"))
-      checkDefaultValue(value, node, isInMetadata: isInMetadata)
-      findings.path.pop()
+      withPath(.field("default")) { $0.checkDefaultValue(value, node, isInMetadata: isInMetadata) }
     }
     if let items = node.items {
-      findings.path.push(.field("items"))
-      checkDefaults(items, isInMetadata: isInMetadata)
-      findings.path.pop()
+      withPath(.field("items")) { $0.checkDefaults(items, isInMetadata: isInMetadata) }
     }
     for (name, _) in node.source.properties {
       guard let property = node.properties[name] else { continue }
-      findings.path.push(.field("properties"))
-      findings.path.push(.key(name))
-      checkDefaults(property, isInMetadata: isInMetadata || (node.isResource && name == "metadata"))
-      findings.path.pop()
-      findings.path.pop()
+      let isInMetadata = isInMetadata || (node.isResource && name == "metadata")
+      withPath(.field("properties"), .key(name)) {
+        $0.checkDefaults(property, isInMetadata: isInMetadata)
+      }
     }
   }
 
-  /// Metadata is pruned by the schema of ObjectMeta, so a default there may have additional fields.
+  /// Validates one default. In metadata, which ObjectMeta's schema prunes, unknown fields are fine.
   private mutating func checkDefaultValue(
     _ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool
   ) {

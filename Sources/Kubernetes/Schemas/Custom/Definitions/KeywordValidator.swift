@@ -3,14 +3,15 @@ import JSON
 import Objects
 
 /// Checks that a schema uses only keywords that Kubernetes supports, in valid combinations.
-struct KeywordValidator {
-  private(set) var findings: FieldErrorCollector
+struct KeywordValidator: SchemaWalker {
+  var findings: FieldErrorCollector
   /// Whether the schema has a keyword that prevents checking its structure.
   private(set) var hasUnsupported = false
 
   init(at path: String) { findings = FieldErrorCollector(at: path) }
 
-  /// `resourceField` is set within the `apiVersion`, `kind` or `metadata` field of a resource.
+  /// Checks a schema recursively. `resourceField` is set within the `apiVersion`, `kind` or
+  /// `metadata` field of a resource.
   mutating func check(
     _ schema: JSONObject, isRoot: Bool = false, resourceField: (name: String, isOfRoot: Bool)? = nil
   ) {
@@ -27,19 +28,15 @@ struct KeywordValidator {
     let isResource = isRoot || schema["x-kubernetes-embedded-resource"] == true
     for (name, property) in schema.properties {
       let isResourceField = isResource && SchemaNode.resourceFields.contains(name)
-      findings.path.push(.field("properties"))
-      findings.path.push(.key(name))
-      check(property, resourceField: isResourceField ? (name, isRoot) : resourceField)
-      findings.path.pop()
-      findings.path.pop()
+      withPath(.field("properties"), .key(name)) {
+        $0.check(property, resourceField: isResourceField ? (name, isRoot) : resourceField)
+      }
     }
     let parts = ["additionalProperties", "items"].compactMap { keyword in
       schema[keyword]?.object.map { (place: keyword, schema: $0) }
     }
     for (location, part) in parts + schema.branches {
-      findings.path.push(.field(location))
-      check(part, resourceField: resourceField)
-      findings.path.pop()
+      withPath(.field(location)) { $0.check(part, resourceField: resourceField) }
     }
     checkMergeKeywords(of: schema)
     for (index, rule) in schema.arrayMember("x-kubernetes-validations").enumerated() {
@@ -160,9 +157,8 @@ struct KeywordValidator {
           .invalid, Self.mapKeys, value: keysText, "entries must all be names of item properties")
         continue
       }
-      let (location, messagePrefix) = (
-        "items.properties[\(key)]", "this property is in \(Self.mapKeys), so it"
-      )
+      let location = "items.properties[\(key)]"
+      let messagePrefix = "this property is in \(Self.mapKeys), so it"
       if property["type"] == "array" || property["type"] == "object" {
         findings.reportInvalid(
           "\(location).type", property.stringMember("type"), "must be a scalar type \(condition)")

@@ -4,8 +4,8 @@ import JSON
 import Objects
 
 /// Compiles all rules of a schema, and checks their estimated costs against Kubernetes' limits.
-struct RuleDefinitionValidator {
-  private(set) var findings: FieldErrorCollector
+struct RuleDefinitionValidator: SchemaWalker {
+  var findings: FieldErrorCollector
   /// The expressions that fail the check, including those that cause no error because they are in
   /// `tolerated`.
   private(set) var rejectedExpressions: Set<String> = []
@@ -36,8 +36,9 @@ struct RuleDefinitionValidator {
       .forbidden, "", Self.overBudgetMessage(of: name, by: totalCost / Self.schemaCostMax))
   }
 
-  /// `occurrences` is the maximum number of such values in an object, or nil if it is unbounded.
-  /// `uncorrelatedList` is the outermost enclosing list whose items have no keys.
+  /// Checks the rules of a node and its descendants. `occurrences` is the maximum number of the
+  /// node's values in one object, or nil if it is unbounded. `uncorrelatedList` is the path of the
+  /// outermost enclosing list whose items have no keys.
   private mutating func checkRules(
     _ node: SchemaNode, occurrences: Double?, uncorrelatedList: String?
   ) {
@@ -46,27 +47,24 @@ struct RuleDefinitionValidator {
       occurrences.flatMap { outer in node.source.countKeyword(keyword).map { outer * Double($0) } }
     }
     if let entries = node.entries {
-      findings.path.push(.field("additionalProperties"))
-      checkRules(
-        entries, occurrences: multipliedOccurrences("maxProperties"),
-        uncorrelatedList: uncorrelatedList)
-      findings.path.pop()
+      let count = multipliedOccurrences("maxProperties")
+      withPath(.field("additionalProperties")) {
+        $0.checkRules(entries, occurrences: count, uncorrelatedList: uncorrelatedList)
+      }
     }
     for (name, _) in node.source.properties {
       guard let property = node.properties[name] else { continue }
-      findings.path.push(.field("properties"))
-      findings.path.push(.key(name))
-      checkRules(property, occurrences: occurrences, uncorrelatedList: uncorrelatedList)
-      findings.path.pop()
-      findings.path.pop()
+      withPath(.field("properties"), .key(name)) {
+        $0.checkRules(property, occurrences: occurrences, uncorrelatedList: uncorrelatedList)
+      }
     }
     if let items = node.items {
       let enclosingList: String? = if case .map = node.listKind { nil } else { findings.path.text }
-      findings.path.push(.field("items"))
-      checkRules(
-        items, occurrences: multipliedOccurrences("maxItems"),
-        uncorrelatedList: uncorrelatedList ?? enclosingList)
-      findings.path.pop()
+      let count = multipliedOccurrences("maxItems")
+      withPath(.field("items")) {
+        $0.checkRules(
+          items, occurrences: count, uncorrelatedList: uncorrelatedList ?? enclosingList)
+      }
     }
     guard let rules = node.rules?.value else { return }
     let shape = RuleTypeInfo(node.source, isRoot: node.isRoot)
@@ -122,6 +120,7 @@ struct RuleDefinitionValidator {
     }
   }
 
+  /// Returns whether the rejection is an error, which it is unless the expression is tolerated.
   private mutating func recordRejection(_ expression: String) -> Bool {
     rejectedExpressions.insert(expression)
     return !tolerated.contains(expression)

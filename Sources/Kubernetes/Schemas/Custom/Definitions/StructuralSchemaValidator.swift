@@ -5,8 +5,8 @@ import Regex
 
 /// Checks that a schema is structural: each field has a type outside `allOf`, `anyOf`, `oneOf` and
 /// `not`, and those keywords only restrict values. Pruning and defaulting rely on this.
-struct StructuralSchemaValidator {
-  private var findings: FieldErrorCollector
+struct StructuralSchemaValidator: SchemaWalker {
+  var findings: FieldErrorCollector
   /// The patterns already validated. Large definitions repeat a few patterns hundreds of times.
   private var validPatterns: Set<String> = []
 
@@ -24,12 +24,6 @@ struct StructuralSchemaValidator {
       check.checkFieldsAreDeclared(branch, at: "\(path).\(location)", in: schema)
     }
     return check.findings.errors.sorted { Bytes($0.description) < Bytes($1.description) }
-  }
-
-  private mutating func withPath(_ parts: FieldPath.Part..., body: (inout Self) -> Void) {
-    for part in parts { findings.path.push(part) }
-    body(&self)
-    for _ in parts { findings.path.pop() }
   }
 
   private mutating func check(_ schema: JSONObject, _ level: Level) {
@@ -74,9 +68,7 @@ struct StructuralSchemaValidator {
   private mutating func checkResource(_ schema: JSONObject, _ level: Level) {
     for (name, expected) in [("apiVersion", "string"), ("kind", "string"), ("metadata", "object")] {
       guard let field = schema["properties"]?[name]?.object, field.stringMember("type") != expected
-      else {
-        continue
-      }
+      else { continue }
       findings.reportInvalid(
         "properties[\(name)].type", field.stringMember("type"), "must be \(expected)")
     }

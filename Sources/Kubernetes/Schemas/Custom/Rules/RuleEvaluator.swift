@@ -3,7 +3,7 @@ import CEL
 import JSON
 import Objects
 
-/// Runs the rules of a schema on a value, within Kubernetes' budgets.
+/// Evaluates a schema's CEL validation rules on a value, within Kubernetes' cost budgets.
 struct RuleEvaluator {
   private(set) var errors: [FieldError] = []
   /// The rule failures on values that an update did not change.
@@ -92,9 +92,7 @@ struct RuleEvaluator {
   /// recorded immediately, because ratcheting does not apply to them.
   private mutating func violation(
     of rule: ValidationRule, _ variables: [String: Value], _ node: SchemaNode
-  )
-    -> FieldError?
-  {
+  ) -> FieldError? {
     let test: CELExpression
     switch rule.test {
     case .success(let expression): test = expression
@@ -105,7 +103,7 @@ struct RuleEvaluator {
     do {
       if case .bool(true) = try evaluate(test, variables) { return nil }
     } catch {
-      record(self.makeRuleError(.invalid, explanation(of: error, in: rule), node))
+      record(makeRuleError(.invalid, explanation(of: error, in: rule), node))
       return nil
     }
     let staticMessage =
@@ -124,12 +122,10 @@ struct RuleEvaluator {
       (budget, isStopped) = (0, true)
       throw .overBudget
     }
+    defer { budget -= limit - remaining }
     do {
-      let value = try expression.evaluate(variables, budget: &remaining)
-      budget -= limit - remaining
-      return value
+      return try expression.evaluate(variables, budget: &remaining)
     } catch {
-      budget -= limit - remaining
       if error == .overBudget { isStopped = true }
       throw error
     }

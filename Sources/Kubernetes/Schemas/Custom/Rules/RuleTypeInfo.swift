@@ -70,8 +70,8 @@ struct RuleTypeInfo {
   private static func textBytesMax(_ schema: JSONObject) -> UInt64 {
     // A character takes up to four bytes.
     if let length = schema.countKeyword("maxLength") { return min(length, .max / 4) * 4 }
-    return schema.stringArrayMember("enum").map { UInt64($0.utf8.count) }.max() ?? requestBytesMax
-      - 2
+    let longestEnumValue = schema.stringArrayMember("enum").map { UInt64($0.utf8.count) }.max()
+    return longestEnumValue ?? requestBytesMax - 2
   }
 
   private static func forObjectSchema(_ schema: JSONObject, isRoot: Bool, name: String)
@@ -132,7 +132,7 @@ enum PropertyNameEscaping {
   /// Returns the identifiers for a property: two for a reserved word, and none for a name with
   /// unsupported characters.
   static func identifiers(of name: String) -> [String] {
-    guard let first = name.utf8.first, !(0x30...0x39).contains(first) else { return [] }
+    guard let first = name.utf8.first, !first.isDigit else { return [] }
     if name.utf8.allSatisfy(\.isLetterOrDigit) {
       return reserved.contains(name) ? ["__\(name)__", name] : [name]
     }

@@ -34,16 +34,15 @@ extension SchemaNode {
     }
   }
 
-  /// Rules cannot reference a preserved unknown field, but `self == oldSelf` must detect a change
-  /// to it.
+  /// Returns an object member as a CEL value. A preserved unknown field is included: rules cannot
+  /// reference it, but `self == oldSelf` must detect a change to it.
   private func ruleValue(of member: JSONObject.Member) -> Value {
-    if isResource, member.name == "metadata", var metadata = member.value.object {
+    if isResource, member.name == "metadata", let metadata = member.value.object {
       let known = properties["metadata"]?.properties
-      metadata = JSONObject(
-        distinct: metadata.members.filter {
-          $0.name == "name" || $0.name == "generateName" || known?[$0.name] != nil
-        })
-      return Value(json: .object(metadata))
+      let visible = metadata.members.filter {
+        $0.name == "name" || $0.name == "generateName" || known?[$0.name] != nil
+      }
+      return Value(json: .object(JSONObject(distinct: visible)))
     }
     return properties[member.name]?.ruleValue(of: member.value) ?? Value(json: member.value)
   }

@@ -16,12 +16,10 @@ public enum SchemaPath {
     var (path, schema, rest) = (FieldPath(), schema, text[...])
     while let character = rest.popFirst() {
       guard character != "[" || allowsBrackets else { return .failure(.brackets) }
-      guard
-        let name = character == "."
-          ? parseUnquotedName(&rest) : character == "[" ? parseQuotedName(&rest) : nil
-      else {
-        return .failure(.syntax)
-      }
+      let name =
+        character == "."
+        ? parseUnquotedName(&rest) : character == "[" ? parseQuotedName(&rest) : nil
+      guard let name else { return .failure(.syntax) }
       let properties = schema["properties"]?.object
       let found = properties == nil ? schema["additionalProperties"] : properties?[name]
       guard let found = found?.object else { return .failure(.unknownField) }
@@ -43,9 +41,7 @@ public enum SchemaPath {
     while let character = rest.popFirst() {
       if character == "'" { return rest.popFirst() == "]" ? name : nil }
       guard let unescaped = character == "\\" ? rest.popFirst().flatMap({ escapes[$0] }) : character
-      else {
-        return nil
-      }
+      else { return nil }
       name.append(unescaped)
     }
     return nil
