@@ -6,7 +6,7 @@ public struct OperationalProblem: Hashable, Sendable {
   public let message: String
   public let fix: String
 
-  /// The raw values are exchanged between hosts of different releases.
+  /// The category of a problem. The raw values are exchanged between hosts of different releases.
   public enum Kind: String, CaseIterable, Sendable {
     case podNetwork, peerNetwork, peerIngress, clusterDNS, service, ingress
     case servedCertificateInvalid, servedCertificateExpiring, certificateOrder, notification

@@ -2,8 +2,8 @@ public import Base
 
 /// The current problems of this process, which `keelson status` reads through `/proc`.
 ///
-/// They are in a file in memory. It therefore needs neither the store, a port nor a working disk,
-/// and it cannot outlive its process.
+/// They are kept in a memfd file, which needs neither the store, a port nor a working disk, and
+/// cannot outlive its process.
 public enum ProcessProblems {
   private final class Storage: Sendable {
     let file: FileDescriptor
@@ -19,7 +19,7 @@ public enum ProcessProblems {
   private static let countMax = 10
   private static let fieldBytesMax = 800
 
-  /// Call this when the process starts, so that the descriptor has a low number.
+  /// Creates the memfd file. Call it at startup, so that `read` finds it among the low descriptors.
   public static func createFile() { _ = storage }
 
   /// Replaces the problems of one part of the process. Any thread may call it.
@@ -37,7 +37,7 @@ public enum ProcessProblems {
     }
   }
 
-  /// A process from an earlier release reports no problems.
+  /// Returns the problems of a process. A process from an earlier release reports none.
   public static func read(pid: Int32) -> [OperationalProblem] {
     let path = (3..<descriptorsMax).lazy.map { "/proc/\(pid)/fd/\($0)" }.first {
       (try? Files.linkTarget($0))?.hasPrefix(bytes: "/memfd:" + fileName) == true

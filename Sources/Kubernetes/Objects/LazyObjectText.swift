@@ -11,8 +11,8 @@ final class LazyObjectText: Sendable {
   private let subtrees: Guarded<SharedSubtrees>
   private let parsed = LazyValue<ObjectContent>()
 
-  /// Returns nil if the text must be parsed immediately: it has no outline, is too long for the
-  /// parser, or may have a different name than its key.
+  /// Returns nil if the text must be parsed immediately: `JSONMemberOffsets` does not support it,
+  /// it is too long for the parser, or it may have a different name than its key.
   init?(
     _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {

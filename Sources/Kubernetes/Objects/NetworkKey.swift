@@ -17,8 +17,8 @@ public struct ServiceName: Hashable, Comparable, Sendable, CustomStringConvertib
   }
 }
 
-/// The key of a network record. One reconciler writes these keys; every proxy and DNS server reads
-/// them.
+/// The store key of a compact copy of a Service, EndpointSlice or Node. One reconciler writes these
+/// keys; every proxy and DNS server reads them.
 public enum NetworkKey: Hashable, Sendable {
   /// `/network/services/<namespace>/<name>` holds a `ServiceRecord`.
   case service(ServiceName)

@@ -3,8 +3,8 @@ public import JSON
 
 /// The fields of an API object's metadata (meta/v1 ObjectMeta) that reconcilers use.
 ///
-/// Like `PodSummary` and `NodeSummary`, it is an immutable class. Plans read thousands of these,
-/// and a struct would be copied field by field on each access.
+/// Like `PodSummary` and `NodeSummary`, it is an immutable class. Reconcilers read thousands of
+/// these, and a struct would be copied field by field on each access.
 public final class ObjectMeta: Sendable {
   public let name: String
   public let namespace: String
@@ -20,7 +20,7 @@ public final class ObjectMeta: Sendable {
   public let deletionTime: WallTime?
   public let deletionGraceSeconds: Int64?
 
-  /// A field of the wrong type is treated as missing.
+  /// Reads the `metadata` of an object. A field of the wrong type is treated as missing.
   public init(of object: JSONObject) {
     let meta = AnyKind.Object(object).metadata
     name = meta.name

@@ -1,6 +1,6 @@
 public import Base
 
-/// The key of a record that nodes need to enforce network policies. Each value is JSON.
+/// A store key with data that nodes need to enforce network policies. Each value is JSON.
 public enum PolicyKey: Hashable, Sendable {
   /// `/network/policy/policies/<namespace>/<name>` holds the spec of a NetworkPolicy.
   case policy(namespace: String, name: String)

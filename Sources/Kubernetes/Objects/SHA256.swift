@@ -1,7 +1,7 @@
 public import Base
 
-/// SHA-256 (FIPS 180-4 §6.2), for the names that Kubernetes derives with it. Pure targets cannot
-/// use OpenSSL, and nothing secret depends on this implementation.
+/// SHA-256 (FIPS 180-4 §6.2), for the names that Kubernetes derives with it. Modules without I/O
+/// cannot use OpenSSL, and nothing secret depends on this implementation.
 public enum SHA256 {
   public static func hash(_ text: String) -> Bytes {
     Bytes(digestWords(of: Array(text.utf8)).flatMap { bigEndianBytes(of: UInt64($0), count: 4) })

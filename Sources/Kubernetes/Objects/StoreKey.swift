@@ -7,8 +7,8 @@ public struct ObjectKey: Hashable, Sendable {
   public let namespace: String
   public let name: String
 
-  /// Accepts any strings. An invalid key, such as that of a pod without a namespace, matches no
-  /// object, and the registry rejects writes to it.
+  /// Creates a key without validating it. An invalid key, such as that of a pod without a
+  /// namespace, matches no object, and the registry rejects writes to it.
   public init(_ kind: Kind, namespace: String = "", name: String) {
     self.kind = kind
     self.namespace = namespace

@@ -24,7 +24,7 @@ extension DNSMessage {
     answer.code.number = bits & 15
   }
 
-  /// Bytes after the last record are ignored.
+  /// Decodes a complete message. Bytes after the last record are ignored.
   public init(decoding bytes: Bytes) throws(DNSError) {
     guard let header = DNSMessage(headerOf: bytes) else { throw .endsEarly }
     self = header

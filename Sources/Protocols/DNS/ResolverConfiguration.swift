@@ -59,7 +59,7 @@ public struct ResolverConfiguration: Hashable, Sendable {
 }
 
 extension ResolverConfiguration {
-  /// Like the C library, the parser skips unknown lines.
+  /// Parses a resolv.conf file. Unknown lines are skipped, as in the C library.
   public init(parsing text: String) {
     self.init()
     for line in text.split(whereSeparator: \.isNewline) {

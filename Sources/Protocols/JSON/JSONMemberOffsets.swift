@@ -12,7 +12,7 @@ public struct JSONMemberOffsets: Sendable {
     let value: Range<Int>
   }
 
-  /// The deepest nesting of arrays and objects in a text that has an outline.
+  /// The deepest nesting of arrays and objects that the index supports.
   static let depthMax = 100
   /// The maximum number of members per object. Each name is compared with all earlier ones.
   static let membersMax = 64
@@ -29,7 +29,7 @@ public struct JSONMemberOffsets: Sendable {
     members = scanner.members
   }
 
-  /// Returns whether the text has an outline and no white space. `JSONStyle.compact` then writes
+  /// Returns whether the text is supported and has no white space. `JSONStyle.compact` then writes
   /// its value as the same bytes.
   static func isCompactObject(_ text: Bytes) -> Bool {
     var scanner = MemberOffsetScanner(text.array, recordsMembers: false)

@@ -8,9 +8,9 @@ final class LazyJSONObject: Sendable {
   let text: Bytes
   /// Whether the compact style writes the object exactly as `text`.
   let isCompact: Bool
-  /// See `JSONObject.hasPassed`.
+  /// The IDs of the validations that this object has passed; see `JSONObject.hasPassed`.
   let passedChecks = RecentNumbers()
-  /// See `JSONObject.strings`.
+  /// The cached result of `JSONObject.strings`.
   let strings = LazyValue<[String: String]>()
   private let parsed = LazyValue<JSONObject>()
 

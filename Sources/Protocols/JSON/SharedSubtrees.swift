@@ -1,7 +1,7 @@
 import Base
 
 /// A table of the subtrees that many documents have in common, such as the containers of a
-/// Deployment's pods, or of successive versions of one pod. Each is stored once, as an
+/// Deployment's pods, or of successive versions of one pod. Each is stored once, as a
 /// `LazyJSONObject`. Longer strings are interned too.
 ///
 /// A subtree is an object that is the value of one of the named members, or an element of that
@@ -33,7 +33,7 @@ public struct SharedSubtrees: Sendable {
 
   public var count: Int { objects.count }
 
-  /// Returns nil for invalid UTF-8.
+  /// Decodes a string, sharing the storage of an equal recent one. Returns nil for invalid UTF-8.
   mutating func internString(of bytes: ArraySlice<UInt8>) -> String? {
     guard InternedStrings.bytes.contains(bytes.count), texts != nil else {
       return String(utf8: bytes)

@@ -76,7 +76,7 @@ public struct ProtobufReader: Sendable {
     Int64(bitPattern: try readUInt64(field))
   }
 
-  /// Higher bits are dropped, as protobuf requires.
+  /// Reads a uint32. Higher bits are dropped, as protobuf requires.
   @inlinable
   public mutating func readUInt32(_ field: ProtobufField) throws(ProtobufError) -> UInt32 {
     UInt32(truncatingIfNeeded: try readUInt64(field))
@@ -103,7 +103,7 @@ public struct ProtobufReader: Sendable {
     try readUInt64(field) != 0
   }
 
-  /// The result shares the message's storage.
+  /// Reads a bytes field. The result shares the message's storage.
   @inlinable
   public mutating func readBytes(_ field: ProtobufField) throws(ProtobufError) -> Bytes {
     let length = try readLength(field)

@@ -128,7 +128,7 @@ struct PatternParser {
     return nil
   }
 
-  /// Consumes nothing if the number has a leading zero.
+  /// Parses a repeat count. Returns nil, and consumes nothing, if it has a leading zero.
   private mutating func parseNumber() -> Int? {
     let digits = scalars[position...].prefix { ("0"..."9").contains($0) }
     guard let first = digits.first, first != "0" || digits.count == 1 else { return nil }

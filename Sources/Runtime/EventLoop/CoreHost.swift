@@ -1,21 +1,17 @@
 public import Base
 internal import Linux
 
-/// Runs a core on an event loop. It batches the core's events, steps it at the end of each loop
-/// iteration, performs its effects in order, and schedules its ticks.
+/// Runs a `Core` state machine on an event loop. It queues events, passes them to `step` at the end
+/// of each loop iteration, hands the effects to the effect handler in order, and schedules ticks.
 ///
-///     owner --enqueue--> events --iteration end--> core.step --effects--> owner
-///                          ^                                               |
-///                          +-- tick <-- timer <------------ wake ----------+
+/// An event caused by an effect is processed after all effects of that batch, in the same
+/// iteration. All methods must be called on the loop's thread.
 ///
-/// An event caused by an effect is processed after all effects of that step, in the same iteration.
-/// All methods must be called on the loop's thread.
-///
-/// The per-event and per-step code is inlinable, so that other modules can specialize it for the
-/// core's types, which halves its cost.
+/// The code that runs for each event is inlinable, so that other modules can specialize it for the
+/// state machine's types, which halves its cost.
 public final class CoreHost<HostedCore: Core & ~Copyable> {
-  /// The core, for access between steps: to query its state, or to give it resources, such as a
-  /// file instead of memory.
+  /// The state machine, for access between calls of `step`: to query its state, or to give it
+  /// resources, such as a file instead of memory.
   public var core: HostedCore {
     @inlinable _read { yield storedCore }
     @inlinable _modify { yield &storedCore }
@@ -40,13 +36,12 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     self.loop = loop
   }
 
-  /// Must be called before the first event.
+  /// Sets the closure that performs the effects. Call it before the first event.
   public func setEffectHandler(_ perform: @escaping (HostedCore.Effect) -> Void) {
     self.perform = perform
   }
 
-  /// Queues an event. The core is stepped once with all queued events at the end of this loop
-  /// iteration.
+  /// Queues an event. The state machine receives all queued events at the end of this iteration.
   @inlinable public func enqueue(_ event: HostedCore.Event) {
     loop.preconditionOnLoop()
     guard !isClosed else { return }
@@ -71,7 +66,7 @@ public final class CoreHost<HostedCore: Core & ~Copyable> {
     timer = (newTimer, due)
   }
 
-  /// Stops stepping the core. The effects of the current step are still performed.
+  /// Stops delivering events. The effects of the current batch of events are still performed.
   public func close() {
     loop.preconditionOnLoop()
     isClosed = true

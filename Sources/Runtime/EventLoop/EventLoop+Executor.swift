@@ -4,7 +4,7 @@ internal import Synchronization
 /// Runs async code on the loop. An actor uses the loop as its `unownedExecutor`, or a task as its
 /// `executorPreference`, so that no resumption goes through the global pool.
 extension EventLoop: SerialExecutor, TaskExecutor {
-  /// May be called from any thread.
+  /// Queues a job to run on the loop. Any thread may call it.
   public func enqueue(_ job: consuming ExecutorJob) {
     enqueue(.job(UnownedJob(job)))
   }

@@ -6,7 +6,7 @@ internal import Linux
 /// Any acknowledged byte counts as progress, because the kernel buffers megabytes for a slow reader
 /// and then accepts no writes for many seconds.
 public struct PeerProgressMonitor: Hashable, Sendable {
-  /// The send progress of a connection, as returned by `TCPConnection.progress`.
+  /// The send progress of a connection, as returned by `TCPConnection.sendProgress`.
   public struct Progress: Hashable, Sendable {
     /// The total bytes that the peer's host has acknowledged.
     public let acknowledgedCount: UInt64

@@ -18,14 +18,13 @@ public final class WorkerPool: @unchecked Sendable {
     var idleCount = 0
   }
 
-  /// `threads` is at least 1.
   public init(threads: Int = min(4, max(1, Machine.processorCount))) throws(Errno) {
     precondition(threads >= 1, "a pool has a thread")
     threadCountMax = threads
     available = try EventDescriptor(blocking: true, semaphore: true)
   }
 
-  /// May be called from any thread.
+  /// Queues `work` for a worker thread. Any thread may call it.
   public func run(_ work: sending @escaping () -> Void) {
     // Safety: `work` was sent; nobody else holds it.
     nonisolated(unsafe) let sent = work

@@ -37,7 +37,7 @@ public struct Bytes: Sendable {
     self.count = count
   }
 
-  /// A single piece is not copied.
+  /// Concatenates the pieces. If there is only one, its storage is shared.
   public init(joining pieces: [Bytes]) {
     if pieces.count == 1 {
       self = pieces[0]
@@ -119,7 +119,7 @@ public struct Bytes: Sendable {
     count >= prefix.count && firstDifference(from: prefix) == nil
   }
 
-  /// Takes up to `count * part.count` steps.
+  /// Returns whether `part` occurs in these bytes. The complexity is O(`count * part.count`).
   public func contains(_ part: Bytes) -> Bool {
     guard !part.isEmpty, part.count <= count else { return part.isEmpty }
     let (first, last, distance) = (part[0], part[part.count - 1], part.count - 1)

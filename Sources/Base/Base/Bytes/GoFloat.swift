@@ -54,7 +54,8 @@ private struct DecimalDigits {
     trim()
   }
 
-  /// A double is an integer times a power of two, and halving is multiplying by five tenths.
+  /// Computes all digits. A double is an integer times a power of two, and each division by two is
+  /// done as a multiplication by five and a shift of the decimal point.
   init(exactly number: Double) {
     let width = number.significandWidth
     let integerPart = UInt64(number.significand * Double(1 << width))

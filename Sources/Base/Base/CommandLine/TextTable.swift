@@ -55,7 +55,7 @@ public struct TextTable: Sendable {
     return widths
   }
 
-  /// `leading` returns how many of the spaces go before the cell.
+  /// Pads a cell with spaces. `leading` returns how many of the spaces go before the cell.
   private static func pad(_ cell: String, to width: Int, leading: (Int) -> Int = { _ in 0 })
     -> String
   {

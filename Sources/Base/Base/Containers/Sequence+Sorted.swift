@@ -5,7 +5,7 @@
 // The cost is an indirect call for each comparison. Where that matters, use `sort` in place.
 
 extension Sequence {
-  /// Equal elements keep their relative order.
+  /// Returns the sorted elements. Equal elements keep their relative order.
   @inlinable @inline(never)
   public func sorted(by precedes: (Element, Element) throws -> Bool) rethrows -> [Element] {
     let elements = Array(self)

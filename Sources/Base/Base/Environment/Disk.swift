@@ -43,7 +43,7 @@ public enum DiskOperation: Equatable, Sendable {
   public static let fillBytesMax = 32 << 10
 }
 
-/// The kinds of failure that a caller treats differently.
+/// The failure of a disk operation.
 public enum DiskError: Error, Equatable, Sendable {
   /// ENOSPC or EDQUOT.
   case noSpace(FilePath)
@@ -52,7 +52,7 @@ public enum DiskError: Error, Equatable, Sendable {
   case failed(FilePath, errno: Int32)
 }
 
-/// Identifies one submission. The submitter chooses it, and it is returned with the result.
+/// The ID of one call of `Disk.submit`. The caller chooses it, and it is returned with the result.
 public struct DiskToken: Hashable, Sendable {
   public let value: UInt64
 
@@ -65,8 +65,7 @@ public struct DiskToken: Hashable, Sendable {
 /// delivered to the caller's loop as an event. Blocking reads are for recovery, before the loop
 /// runs.
 public protocol Disk: AnyObject {
-  /// Runs the operations in order, and reports the result to the completion handler that the host
-  /// has set.
+  /// Runs the operations in order, and reports the result to the disk's completion handler.
   func submit(_ operations: [DiskOperation], token: DiskToken)
 
   /// Returns the sorted names in a directory, or an empty array if it does not exist. Blocks.

@@ -1,4 +1,4 @@
-/// A key for authenticated encryption. Modules without I/O have no cipher, so the host provides it.
+/// A key for authenticated encryption. The protocol lets modules encrypt without linking OpenSSL.
 public protocol EncryptionKey: Sendable {
   /// An identifier of the key in files and messages, which reveals nothing about the key.
   var name: UInt64 { get }

@@ -1,4 +1,4 @@
-/// A log message from a core. It is never used for decisions.
+/// A log message that a state machine returns as an effect. It is never used for decisions.
 public struct LogMessage: Hashable, Sendable {
   public var isWarning: Bool
   public var text: String

@@ -1,7 +1,7 @@
 /// Loads scattered memory into the CPU caches.
 ///
 /// A lookup waits for its cache misses one at a time. Reading many addresses in one tight loop
-/// overlaps their misses. Nothing may be freed between `addRange` and `load`.
+/// overlaps their misses. Nothing may be freed between `addRange` and `loadIntoCache`.
 @safe public struct MemoryPrefetcher {
   private var addresses: [UnsafeRawPointer] = unsafe []
   /// A sum of the bytes read, which prevents the compiler from removing the reads.
@@ -11,8 +11,7 @@
 
   public init() {}
 
-  /// Adds up to `bytes` bytes from `offset` to the next `load`, limited to the block's written
-  /// bytes.
+  /// Adds up to `bytes` written bytes, from `offset` on, to those that `loadIntoCache` reads.
   public mutating func addRange(_ memory: SegmentMemory, at offset: Int, bytes: Int) {
     precondition(offset >= 0, "read before the start")
     // Safety: only written bytes of the block are added.

@@ -1,4 +1,4 @@
-/// The monotonic and wall-clock time, which the host reads once for each event.
+/// The monotonic and wall-clock time, read together and passed to a state machine with its events.
 public struct ClockReading: Hashable, Sendable {
   public var instant: Instant
   public var wall: WallTime

@@ -7,8 +7,7 @@ public struct NFTableWriter: ~Copyable {
   public let name: String
   private let family: IPFamily
   private var kernel: NetlinkSocket
-  /// The generation that the ruleset has unless another writer has changed the ruleset since the
-  /// table was read.
+  /// The expected generation of the ruleset. A different one means that another writer changed it.
   private var generation: UInt32?
 
   private static let attemptsMax = 5

@@ -23,8 +23,8 @@ extension CELEvaluator {
     }
   }
 
-  /// `variables` returns the loop variables of an iteration, which are stored in `locals` starting
-  /// at `slot`.
+  /// Runs a comprehension. `variables` returns the loop variables of an iteration, which are stored
+  /// in `locals` starting at `slot`.
   private mutating func evaluateIterations(
     _ loop: TypedNode.Comprehension, iterations: Int, from slot: Int,
     _ variables: (Int) -> (key: Value, value: Value)

@@ -1,5 +1,5 @@
 extension FunctionLibrary {
-  /// The checker implements `or` and `orValue`.
+  /// Adds the functions of optional values, except `or` and `orValue`, which `TypeChecker` handles.
   mutating func addOptionalFunctions() {
     addFunction("optional.of", [.first], .optional(.first), resultSize: .likeFirst) {
       .optional($0[0])

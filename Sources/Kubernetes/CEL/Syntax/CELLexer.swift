@@ -33,7 +33,7 @@ struct CELLexer {
     "\\": 92, "`": 96,
   ]
 
-  /// The last token is `end`.
+  /// Returns the tokens of an expression, followed by `.end`.
   static func tokens(of text: String) throws(Issue) -> [CELToken] {
     var lexer = CELLexer(scalars: Array(text.unicodeScalars))
     guard lexer.scalars.count <= lengthMax else {
@@ -137,7 +137,7 @@ struct CELLexer {
     return Bytes(bytes)
   }
 
-  /// In bytes `\xFF` is one byte, and in a string it is U+00FF.
+  /// Scans an escape sequence. `\xFF` is one byte in a bytes literal, and U+00FF in a string.
   private mutating func scanEscape(isBytes: Bool) throws(Issue) -> [UInt8] {
     let issue = Issue("Syntax error: invalid escape sequence", at: position - 1)
     if position < scalars.count, let byte = Self.escapes[scalars[position]] {

@@ -24,7 +24,7 @@ public indirect enum Value: Sendable {
 
   public init(_ items: [Value]) { self = .list(ValueList(items)) }
 
-  /// A number without a fraction or an exponent becomes an `int`, and any other a `double`.
+  /// Converts JSON. A number without a fraction or exponent becomes an `int`, any other a `double`.
   public init(json: JSONValue) {
     switch json {
     case .null: self = .null
@@ -161,7 +161,7 @@ public struct ValueMap: Sendable {
     }
   }
 
-  /// If two fields have the same name, the first one wins.
+  /// Creates a map with string keys. If two fields have the same name, the first one is used.
   public init(fields: [(name: String, value: Value)] = []) {
     for (name, value) in fields where indices[.string(Bytes(name))] == nil {
       appendEntry(.string(Bytes(name)), Value(name), value)

@@ -1,7 +1,7 @@
 import Base
 
 extension ValueList {
-  /// Item order matters only if this list, the left operand, is atomic.
+  /// Implements `==`. Item order matters only if this list, the left operand, is atomic.
   func equals(_ other: ValueList) -> Bool {
     guard items.count == other.items.count else { return false }
     if zip(items, other.items).allSatisfy({ $0.equals($1) }) { return true }

@@ -6,14 +6,14 @@ public enum ContainerControl {
   /// A pod annotation whose value is a grace period in seconds. The node stops the containers, and
   /// starts them again when the annotation is removed.
   public static let stopAnnotation = "keelson.dev/stop"
-  /// A variable that lets `ExecOptions` choose any user and send signals, unless `runAsNonRoot` is
-  /// set.
+  /// A container environment variable that lets `ExecOptions` choose any user and send signals,
+  /// unless `runAsNonRoot` is set.
   public static let anyUserVariable = "KEELSON_EXEC_ANY_USER"
-  /// A variable that delays the container's program until a client attaches. The program then
-  /// writes only as fast as the client reads.
+  /// An environment variable that delays the container's program until a client attaches. The
+  /// program then writes only as fast as the client reads.
   public static let awaitAttachVariable = "KEELSON_AWAIT_ATTACH"
-  /// A variable that makes the node report the image's `VOLUME` paths in the container's status.
-  /// With the value 2, it also reports the health check.
+  /// An environment variable that makes the node report the image's `VOLUME` paths in the
+  /// container's status. With the value 2, it also reports the health check.
   public static let inspectVariable = "KEELSON_REPORT_IMAGE_VOLUMES"
 
   /// The name prefix of a hostPath volume whose devices the container may open. The permissions

@@ -3,10 +3,10 @@ import JSON
 
 /// Overrides the sizes that the Deployment controller gives a Deployment's ReplicaSets.
 ///
-/// This is the contract between the core and an external rollout controller. Overrides apply while
-/// the Deployment has `strategyAnnotation` and the ConfigMap `switchName` exists. A new template
-/// then gets a ReplicaSet, but no pods until an override specifies them. If either is removed, a
-/// normal rolling update continues from the current state.
+/// An external rollout controller writes it to `annotation`. Overrides apply while the Deployment
+/// has `strategyAnnotation` and the ConfigMap `switchName` exists. A new template then gets a
+/// ReplicaSet, but no pods until an override specifies them. If either is removed, a normal rolling
+/// update continues from the current state.
 public struct ReplicaOverride: Equatable, Sendable {
   /// The size of each ReplicaSet as a percentage of `spec.replicas`, by `pod-template-hash`, so
   /// that scaling needs no new override. An unlisted ReplicaSet gets no pods.
@@ -17,7 +17,7 @@ public struct ReplicaOverride: Equatable, Sendable {
   public var rejected: String?
 
   public static let annotation = "keelson.dev/steering"
-  /// The annotation that the user sets. The core ignores its value.
+  /// The annotation that the user sets. The Deployment controller ignores its value.
   public static let strategyAnnotation = "keelson.dev/strategy"
   public static let switchNamespace = "kube-system"
   public static let switchName = "deployment-steering"

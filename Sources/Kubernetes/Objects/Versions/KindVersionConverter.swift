@@ -1,7 +1,6 @@
 public import JSON
 
-/// Converts objects between their storage version and other served versions. Each version is a view
-/// of the same stored object.
+/// Converts objects between their storage version and other served versions.
 ///
 /// Values that do not match the other version's type are left unchanged, for schema validation to
 /// report.
@@ -33,7 +32,7 @@ public enum KindVersionConverter {
   }
 }
 
-/// core/v1 and events.k8s.io/v1 name the same fields differently.
+/// Converts Events between core/v1 and events.k8s.io/v1, which name the same fields differently.
 private enum EventVersionConverter {
   private static let names: [(core: String, events: String)] = [
     ("involvedObject", "regarding"), ("message", "note"), ("source", "deprecatedSource"),

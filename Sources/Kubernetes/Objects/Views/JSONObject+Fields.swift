@@ -1,8 +1,8 @@
 import Base
 import JSON
 
-/// The conversions that the generated views use. With `omitsEmpty`, writing a zero or empty value
-/// removes the member, as Go's `omitempty` does.
+/// The conversions that the generated `ObjectView` types use. With `omitsEmpty`, writing a zero or
+/// empty value removes the member, as Go's `omitempty` does.
 extension JSONObject {
   subscript(string name: String, omitsEmpty omitsEmpty: Bool = true) -> String {
     @inline(never) get { self[name]?.string ?? "" }

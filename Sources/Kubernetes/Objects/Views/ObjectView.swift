@@ -13,7 +13,7 @@ public protocol ObjectView: Equatable, Sendable {
 extension ObjectView {
   public init(_ object: StoredObject) { self.init(object.json) }
 
-  /// Any value but an object reads as empty.
+  /// Wraps a JSON value. Any value but an object reads as an empty object.
   public init(value: JSONValue?) { self.init(value?.object ?? JSONObject()) }
 
   public init(_ build: (inout Self) -> Void) {

@@ -24,7 +24,7 @@ public struct StringMap: ObjectView {
 
   public var dictionary: [String: String] { json.strings }
 
-  /// New entries are appended in the order of their names.
+  /// Sets the entries of `dictionary`. New ones are appended in the order of their names.
   public mutating func merge(_ dictionary: [String: String]) {
     for (name, value) in dictionary.sorted(by: { $0.key < $1.key }) { self[name] = value }
   }

@@ -22,7 +22,7 @@ public struct JSONPath: Sendable {
     case path(JSONPath)
   }
 
-  /// A longer operator is listed before its prefix, so that it is matched first.
+  /// A filter's operator. A longer one is listed before its prefix, so that it is matched first.
   enum Comparison: String, CaseIterable {
     case equal = "==", unequal = "!=", atMost = "<=", atLeast = ">=", less = "<", greater = ">"
   }

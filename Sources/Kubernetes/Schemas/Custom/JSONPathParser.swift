@@ -101,7 +101,7 @@ struct JSONPathParser {
     return nil
   }
 
-  /// An index has 32 bits, so that sums with it cannot overflow.
+  /// Parses an array index. It is limited to 32 bits, so that sums with it cannot overflow.
   private mutating func parseInteger() -> Int? {
     let digits = rest.prefix { $0.isNumber || $0 == "-" }
     guard let number = Int32(digits) else { return nil }

@@ -49,7 +49,7 @@ final class SchemaNode: Sendable {
     static let embeddedResources = Features(rawValue: 8)
   }
 
-  /// The JSON parser's depth limit bounds this recursion, and that of every traversal.
+  /// Parses a schema recursively. The JSON parser's depth limit bounds the depth of the tree.
   init(_ source: JSONObject, isRoot: Bool = false) {
     self.source = source
     self.isRoot = isRoot

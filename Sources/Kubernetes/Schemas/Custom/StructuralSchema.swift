@@ -7,8 +7,8 @@ public import Objects
 public final class StructuralSchema: Sendable {
   private let tree: LazilyComputed<SchemaNode>
 
-  /// Accepts any object, because older releases stored definitions without validation. The schema
-  /// is parsed on first use, so a definition without objects costs nothing here.
+  /// Wraps a schema, which is parsed on first use. It may be invalid, because older releases stored
+  /// CustomResourceDefinitions without validation.
   public init(_ openAPIV3Schema: JSONObject) {
     tree = LazilyComputed { SchemaNode(openAPIV3Schema, isRoot: true) }
   }
@@ -83,8 +83,8 @@ public final class StructuralSchema: Sendable {
       + "correct the existing errors to complete validation")
 }
 
-/// The metadata of an object, or of an embedded resource, has the wrong type.
+/// The error for an object or embedded resource whose metadata has the wrong type.
 public struct UndecodableMetadataError: Error {
-  /// Kubernetes prints this after "cannot be handled as a Kind: ".
+  /// The error message, which Kubernetes prints after "cannot be handled as a Kind: ".
   public let text: String
 }

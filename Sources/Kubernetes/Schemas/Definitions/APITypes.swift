@@ -3,7 +3,7 @@ import JSON
 public import Objects
 
 /// The types of an API at one revision: the built-in types, and those of the
-/// CustomResourceDefinitions in a view.
+/// CustomResourceDefinitions that exist at that revision.
 ///
 /// A definition is parsed on first use, so that a large number of them does not slow startup.
 public struct APITypes: Sendable {
@@ -102,8 +102,8 @@ public struct APITypes: Sendable {
 }
 
 extension APITypes {
-  /// Returns a custom object from a view with the kind of its own version. Any other object, and
-  /// one whose definition was deleted, is returned unchanged.
+  /// Returns a cached custom object with the `Kind` of the version in which it is stored. Any other
+  /// object, and one whose definition was deleted, is returned unchanged.
   public func withVersionedKind(_ object: StoredObject) -> StoredObject {
     guard let kind = object.objectKey?.kind, kind.isCustom, kind.custom == nil,
       let versionKind = self[kind]?.kind(of: object.json),

@@ -81,7 +81,7 @@ public final class CustomKindVersion: KindDefinition {
 }
 
 extension Kind {
-  /// The custom version, or nil for a built-in kind and for the kind of a key.
+  /// The custom kind's version. Nil for a built-in kind, and for a kind parsed from a storage key.
   public var custom: CustomKindVersion? { isCustom ? definition as? CustomKindVersion : nil }
 
   /// Whether the kind's objects have a status that is written separately.

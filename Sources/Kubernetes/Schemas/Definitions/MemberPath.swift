@@ -7,7 +7,7 @@ public struct MemberPath: Hashable, Sendable {
   public let text: String
   private let names: [String]
 
-  /// The first dot may be left out.
+  /// Parses a path such as `.spec.replicas`. The leading dot is optional.
   public init(_ text: String) {
     self.text = text
     names = text.split(byte: ".").map(String.init)

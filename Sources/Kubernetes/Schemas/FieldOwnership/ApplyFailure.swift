@@ -3,7 +3,7 @@ import Base
 /// A server-side apply error, with kube-apiserver's status codes, reasons and messages.
 public enum ApplyFailure: Error, Equatable, Sendable {
   case badRequest(String)
-  /// 500 without a reason: the configuration does not match its type.
+  /// The apply configuration does not match its schema. The status is 500, without a reason.
   case typeMismatch(String)
   /// 409 Conflict: other managers own fields that the configuration changes. The list is not empty,
   /// and is sorted by manager and then by path.

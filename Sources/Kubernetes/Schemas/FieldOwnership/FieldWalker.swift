@@ -102,7 +102,8 @@ extension FieldWalker {
     }
   }
 
-  /// An empty granular list is not a leaf, because it specifies no fields.
+  /// Returns whether a value is owned as a whole. An empty set or map list is not, because it
+  /// specifies no fields.
   private func isLeaf(_ value: JSONValue, _ shape: MergeShape) -> Bool {
     switch value {
     case .null: true

@@ -6,7 +6,7 @@ extension ManagedFields {
   /// Entries of updates beyond this many are merged into one (fieldmanager
   /// DefaultMaxUpdateManagers).
   static let updatesMax = 10
-  /// The manager that the oldest updates are merged into.
+  /// The name of the field manager that the oldest Update entries are merged into.
   static let ancientChanges = "ancient-changes"
 
   /// The fields that no manager owns (fieldmanager stripMetaManager).

@@ -49,7 +49,7 @@ extension PathElement: Hashable, Comparable {
     case after
   }
 
-  /// Fields, then keys, values, indexes: the order in which `fieldsV1` has them.
+  /// Orders elements as in `fieldsV1`: fields, then keys, values and indexes.
   static func compare(_ left: PathElement, _ right: PathElement) -> Order {
     switch (left, right) {
     case (.field(let left), .field(let right)): compare(left, right)
@@ -140,8 +140,8 @@ extension PathElement {
     return buffer.take().text
   }
 
-  /// Returns nil for an unknown prefix, which a later version may define, so that the member is
-  /// skipped.
+  /// Parses a member name of `fieldsV1`. Returns nil for an unknown prefix, which a later version
+  /// may define, so that the member is skipped.
   init?(memberName name: String) throws(FieldSetError) {
     let rest = String(name.utf8.dropFirst(2)) ?? ""
     if name.hasPrefix(bytes: "f:") {

@@ -17,8 +17,8 @@ extension TableDefinition {
     let paths = defined.map { JSONPath($0["jsonPath"]?.string ?? "") }
     self.init([.name] + columns) { row in
       let json = JSONValue.object(row.json)
-      // The budget covers the steps of all paths and the bytes of all cells, because any column can
-      // repeat the entire object.
+      // The budget covers the evaluation of all JSONPaths and the bytes of all cells, because any
+      // column can repeat the entire object.
       var budget = 4096 + 16 * JSONSize(of: json).bytes
       return [row.name]
         + zip(columns, paths).map { column, path in

@@ -2,9 +2,9 @@ import Base
 
 /// One endpoint of an HTTP/2 connection (RFC 9113), as a state machine without I/O.
 ///
-/// It has no clock: the owner calls `replenishAbuseBudgets()` once per second, and `takeOutput`
-/// once per event loop iteration. Sends on a closed stream are ignored, since the caller may not
-/// have seen its `.reset` yet. Any other misuse of a stream traps.
+/// It has no clock: call `replenishAbuseBudgets()` once per second, and `takeOutput` once per event
+/// loop iteration. Sends on a closed stream are ignored, since the caller may not have seen its
+/// `.reset` yet. Any other misuse of a stream traps.
 public struct HTTP2Connection: Sendable {
   public enum Role: Sendable { case server, client }
 
@@ -153,7 +153,7 @@ public struct HTTP2Connection: Sendable {
     (lastAcceptedStream != nil || hasReceivedGoAway) && streams.count == 0
   }
 
-  /// Call once per second.
+  /// Resets the rate limits on the peer's resets, control frames and errors. Call it every second.
   public mutating func replenishAbuseBudgets() {
     resetBudget.refillCompletely()
     controlBudget.refillCompletely()

@@ -7,7 +7,7 @@ public struct SPDYWriter: Sendable {
 
   public init() {}
 
-  /// The payload of a frame must be shorter than 16 MiB.
+  /// Encodes a frame, whose payload must be shorter than 16 MiB.
   public mutating func encode(_ frame: SPDYFrame) -> Bytes {
     var payload = ByteBuffer()
     switch frame {

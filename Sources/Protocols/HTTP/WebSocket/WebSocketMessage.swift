@@ -5,7 +5,7 @@ public struct WebSocketMessage: Hashable, Sendable {
   public let kind: Kind
   public let payload: Bytes
 
-  /// The raw values are the opcodes of §5.2.
+  /// The type of a message. The raw values are the opcodes of RFC 6455 §5.2.
   public enum Kind: UInt8, Sendable {
     case text = 1
     case binary = 2

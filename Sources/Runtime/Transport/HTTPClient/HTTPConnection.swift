@@ -25,7 +25,7 @@ public final class HTTPConnection {
   private var tunnelRequest: TunnelRequest?
   /// The proxy that forwards each request without a tunnel. It is set only for plain HTTP.
   private let forwardProxy: HTTPProxy?
-  /// The owner of the channel after the server has switched protocols.
+  /// The receiver of the channel's events after the server has switched protocols.
   private var upgradeDelegate: (any ChannelDelegate)?
 
   init(to server: HTTPClient.Server, keepsAlive: Bool, loop: EventLoop, settings: ChannelSettings) {

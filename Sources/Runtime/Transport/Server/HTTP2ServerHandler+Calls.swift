@@ -30,7 +30,7 @@ extension HTTP2ServerHandler {
     }
   }
 
-  /// Delivers each message as soon as it is complete.
+  /// Passes each gRPC message in `bytes` to the delegate as soon as it is complete.
   func receiveMessages(
     _ bytes: Bytes, of call: OpenCalls.Call, on stream: UInt32, for delegate: Delegate
   ) {

@@ -5,9 +5,8 @@ public import Objects
 /// Validates the schema of a CustomResourceDefinition before it is stored, in the same order and
 /// with the same messages as Kubernetes: structure, defaults, keywords, then rules.
 public enum SchemaDefinitionValidator {
-  /// `path` is the path of `openAPIV3Schema`. `stored` are the schemas of the definition that an
-  /// update replaces. Errors that they already had are tolerated, because older releases validated
-  /// less.
+  /// Returns the errors in the `openAPIV3Schema` at `path`. Errors that the `stored` schemas had
+  /// before an update are tolerated, because older releases validated less.
   public static func errors(
     in schema: JSONObject, at path: String, hasStatus: Bool, replacing stored: [JSONObject] = []
   ) -> [FieldError] {
@@ -44,8 +43,7 @@ public enum SchemaDefinitionValidator {
     return (errors + rules.findings.errors, rules.rejectedExpressions)
   }
 
-  /// The status is validated separately, so the root must not have keywords that relate it to other
-  /// fields.
+  /// Rejects root keywords that relate the status to other fields, since it is validated alone.
   private static func statusSubresourceErrors(in schema: JSONObject, at path: String)
     -> [FieldError]
   {

@@ -2,8 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// Removes the fields that a schema does not declare. Each step returns nil for an unchanged value,
-/// so that an object without unknown fields is not copied.
+/// Removes the fields that a schema does not declare.
 struct UnknownFieldPruner {
   private(set) var unknownFields: [String] = []
   private var path = FieldPath()
@@ -12,7 +11,8 @@ struct UnknownFieldPruner {
   private static let unknownFieldsMax = 256
   private static let empty = SchemaNode(JSONObject())
 
-  /// `isPreserved` is passed on from a list that preserves unknown fields to its items.
+  /// Returns the pruned value, or nil if it is unchanged, which avoids a copy. `isPreserved` is
+  /// true for the items of a list that preserves unknown fields.
   mutating func prune(_ value: JSONValue, _ node: SchemaNode, isPreserved: Bool = false)
     throws(UndecodableMetadataError) -> JSONValue?
   {

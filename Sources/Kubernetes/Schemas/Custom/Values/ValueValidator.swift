@@ -14,8 +14,8 @@ struct ValueValidator {
   private static let stepsPerValue = 16
   private static let stepsPerError = 128
 
-  /// `base` is the path of the value itself. Errors in parts that are unchanged from `old` are
-  /// omitted, which Kubernetes calls ratcheting.
+  /// Returns the errors of the value at the path `base`. Errors in parts that are unchanged from
+  /// `old` are omitted, which Kubernetes calls ratcheting.
   mutating func errors(
     in value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode, at base: String = ""
   ) -> [FieldError] {
@@ -235,7 +235,8 @@ struct ValueValidator {
     return outcomes.min { mismatchScore($0) < mismatchScore($1) } ?? []
   }
 
-  /// Kubernetes puts the path of such an error in its message, not in its field.
+  /// Reports a failed `allOf`, `anyOf`, `oneOf` or `not`. As in Kubernetes, the path is in the
+  /// error's message, not in its field.
   private mutating func reportBranchFailure(_ requirement: String, _ causes: [FieldError]) {
     guard findings.errors.count < FieldErrorCollector.errorsMax else { return }
     let detail = "\(GoStringFormatting.quoted(findings.path.text)) \(requirement)"
@@ -245,7 +246,7 @@ struct ValueValidator {
 }
 
 extension JSONNumber {
-  /// Integers are compared exactly, because a double cannot distinguish large ones.
+  /// Compares by value. Two integers are compared exactly, which doubles cannot do for large ones.
   func isLess(than other: JSONNumber) -> Bool {
     if let left = int64, let right = other.int64 { return left < right }
     return (Double(text) ?? .nan) < (Double(other.text) ?? .nan)
