@@ -14,7 +14,7 @@ import Testing
     #expect(Set([bytes[2..<5], Bytes("abc")]).count == 1)
   }
 
-  @Test func `a slice beyond the end is a programmer error`() async {
+  @Test func `taking a slice beyond the end of the bytes traps`() async {
     await #expect(processExitsWith: .failure) { _ = Bytes("abc")[1..<5] }
   }
 }
@@ -37,7 +37,7 @@ import Testing
 
 @Suite struct `Plain text` {
   /// Tests every byte at every offset, for lengths around the word size.
-  @Test func `plain text ends at the first byte that is not ASCII or that JSON escapes`() {
+  @Test func `the plain ASCII prefix ends at a non-ASCII byte or one that JSON escapes`() {
     for length in 0..<20 {
       let plain = [UInt8](repeating: UInt8(ascii: "a"), count: length)
       #expect(plain.plainTextEnd(from: 0) == length)
@@ -66,7 +66,7 @@ import Testing
     #expect(reader.isAtEnd)
   }
 
-  @Test func `the encoded length changes exactly at powers of 128`() {
+  @Test func `a varint's length changes exactly at powers of 128`() {
     for bits in 0..<64 {
       let value = UInt64(1) << UInt64(bits)
       #expect(varintLength(value) == bits / 7 + 1)
@@ -92,7 +92,7 @@ import Testing
     ([UInt8](0..<32), UInt32(0x46DD_794E)),
     (Array("123456789".utf8), UInt32(0xE306_9283)),
   ])
-  func `the checksum matches the published test vectors`(bytes: [UInt8], expected: UInt32) {
+  func `CRC32C matches the published test vectors`(bytes: [UInt8], expected: UInt32) {
     #expect(CRC32C.checksum(Bytes(bytes)) == expected)
   }
 

@@ -103,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func `letters of boolean flags can be combined`() throws {
+  @Test func `short boolean flags can be combined in one argument`() throws {
     var flags = FlagSet(command: "exec")
     flags.declare("stdin", letter: "i", .boolean, help: "")
     flags.declare("tty", letter: "t", .boolean, help: "")
@@ -120,7 +120,7 @@ import Testing
     #expect(usage.contains("(default 5s)"))
   }
 
-  @Test func `arbitrary arguments never trap`() {
+  @Test func `parsing random arguments never traps`() {
     var random = PRNG(seed: 7)
     let pieces = ["-", "--", "=", "w", "limit", "9", "prefix", "\u{E9}", "--endpoints", "", "-1"]
     for _ in 0..<5_000 {

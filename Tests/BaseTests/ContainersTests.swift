@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct `Deque compared with an array` {
   @Test(arguments: UInt64(1)...20)
-  func `every deque operation matches the array model`(seed: UInt64) {
+  func `random operations give the same results on a deque and on an array`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var deque = Deque<Int>()
     var model: [Int] = []
@@ -29,7 +29,7 @@ import Testing
 
 @Suite struct `Min-heap` {
   @Test(arguments: UInt64(1)...20)
-  func `elements are removed in ascending order`(seed: UInt64) {
+  func `a heap removes its elements in ascending order`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var heap = Heap<UInt64>()
     let values = (0..<200).map { _ in random.randomBelow(50 as UInt64) }
@@ -41,7 +41,7 @@ import Testing
 }
 
 @Suite struct `Seeded random numbers` {
-  @Test func `the same seed repeats its sequence and another seed differs`() {
+  @Test func `the PRNG repeats its sequence for the same seed, but not for another`() {
     var first = PRNG(seed: 7)
     var second = PRNG(seed: 7)
     var third = PRNG(seed: 8)

@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct `An integer map` {
   @Test(arguments: [3, 40, 2000])
-  func `every map operation matches a dictionary`(keyCount: Int) {
+  func `random operations give the same results as on a Dictionary`(keyCount: Int) {
     var random = PRNG(seed: UInt64(keyCount))
     var (map, model) = (IntegerMap<UInt32, Int>(), [UInt32: Int]())
     var differences = 0

@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: UInt64(1)...12)
-  func `every tree operation matches the model`(seed: UInt64) {
+  func `random tree operations give the same results as a reference model`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
@@ -43,7 +43,7 @@ import Testing
 
   /// Hints become stale here: between a prefetch and its use, leaves are split, merged and freed.
   @Test(arguments: UInt64(1)...6)
-  func `a prefetch changes no result and no count`(seed: UInt64) {
+  func `prefetching keys changes neither lookup results nor key counts`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]

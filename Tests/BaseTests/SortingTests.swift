@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct `The shared sort` {
   @Test(arguments: [0, 1, 2, 63, 64, 65, 2_000])
-  func `the order matches the standard library, including equal elements`(count: Int) {
+  func `sorting gives the same order as the standard library, even for equal elements`(count: Int) {
     var random = PRNG(seed: UInt64(count))
     let numbers = (0..<count).map { _ in random.next() % 1_000 }
     var expected = numbers

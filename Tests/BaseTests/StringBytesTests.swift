@@ -2,7 +2,7 @@ import Base
 import Testing
 
 @Suite struct `Strings as bytes` {
-  @Test func `a combining mark does not hide a separator`() {
+  @Test func `a separator is found even if a combining mark follows it`() {
     let path = "../\u{301}a\u{600}/b"
     #expect(path.split(byte: "/") == ["..", "\u{301}a\u{600}", "b"])
     #expect(path.split(atFirst: "/")?.after == "\u{301}a\u{600}/b")
@@ -18,14 +18,14 @@ import Testing
     #expect(!["Kim"].contains(exactly: "\u{212A}im"))
   }
 
-  @Test func `a shell word escapes a quote before a combining mark`() {
+  @Test func `shell quoting escapes a quote that a combining mark follows`() {
     #expect("a'\u{301}b".shellWord == "'a'\\''\u{301}b'")
     #expect("\u{D4E};b".shellWord == "'\u{D4E};b'")
     #expect("".shellWord == "''")
     #expect("/var/lib".shellWord == "/var/lib")
   }
 
-  @Test(arguments: 0..<UInt64(10)) func `comparisons agree with those of arrays`(seed: UInt64) {
+  @Test(arguments: 0..<UInt64(10)) func `strings compare as their UTF-8 bytes do`(seed: UInt64) {
     var random = PRNG(seed: seed)
     func text(after prefix: String) -> String {
       var text = prefix

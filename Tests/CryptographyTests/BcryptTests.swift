@@ -13,19 +13,19 @@ import Testing
       "$2y$04$WU0kxiDzeZeaMaKZS9IMaeF8d5v/UokvRQPqP9Ssq.fQuFrriD6Be"
     ),
   ])
-  func `verifies the hashes of another implementation`(password: String, hash: String) {
+  func `bcrypt hashes from another implementation are verified`(password: String, hash: String) {
     #expect(Bcrypt.matches(Bytes(password), hash: Bytes(hash)))
     #expect(!Bcrypt.matches(Bytes("y" + password), hash: Bytes(hash)))
   }
 
-  @Test func `salts every hash`() {
+  @Test func `two hashes of the same password differ`() {
     let hashes = (0..<2).map { _ in Bcrypt.hash("secret", cost: 4) }
     #expect(hashes[0] != hashes[1])
     #expect(hashes.allSatisfy { $0.hasPrefix("$2a$04$") && Bcrypt.matches("secret", hash: $0) })
   }
 
   @Test(arguments: ["", "$2a$", "$2a$03$", "$2a$32$", "$2a$-1$", "$2x$04$", "$2a$04$!"])
-  func `matches no password against a malformed hash`(start: String) {
+  func `a malformed hash matches no password`(start: String) {
     let padded = start + String(repeating: "a", count: 60 - start.count)
     #expect(!Bcrypt.matches("", hash: Bytes(start)) && !Bcrypt.matches("", hash: Bytes(padded)))
   }

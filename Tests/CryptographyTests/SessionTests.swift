@@ -200,7 +200,7 @@ import Testing
     #expect(rejections > 120)
   }
 
-  @Test func `credentials load between the two renames of a renewal`() throws {
+  @Test func `credentials load while a renewal has replaced only one of its two files`() throws {
     let (old, new) = (try credentials("client"), try credentials("client.next"))
     let mixed = TLSCredentials(
       certificateFile: old.certificateFile, privateKeyFile: new.privateKeyFile)

@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func `zlib inflates the deflater's streams, and each part immediately`() throws {
+  @Test func `zlib inflates each part of the deflater's output as soon as it is written`() throws {
     let cases: [(String, DeflateFraming, [Bytes])] = [
       ("unpack(wbits=31)", .gzip, [Self.mixture]), ("unpack()", .zlib(), []),
       ("unpack(wbits=-15)", .raw, [Bytes([UInt8](repeating: 0, count: 200_000))]),

@@ -30,7 +30,7 @@ private struct Echo: Core {
 }
 
 @Suite struct `A core on an event loop` {
-  @Test func `is stepped once per loop iteration, and woken on time`() throws {
+  @Test func `a state machine runs once per loop iteration, and at its requested time`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)
     var emitted: [String] = []
@@ -53,7 +53,7 @@ private struct Echo: Core {
     #expect(Machine.now() - began >= .milliseconds(40))
   }
 
-  @Test func `is woken at the earliest requested time, and not after it is closed`() throws {
+  @Test func `a state machine is woken at the earliest requested time, unless closed`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)
     var emitted: [String] = []

@@ -80,7 +80,7 @@ import Testing
     #expect(try disk.read("a", offset: 0, count: 10) == Bytes([0, 0]))
   }
 
-  @Test func `the first failure aborts a submission, and the error names the file`() throws {
+  @Test func `a batch of operations stops at the first error, which names the file`() throws {
     let error = run([
       .create("a", size: 1), .write("missing", offset: 0, "x"), .write("a", offset: 0, "never"),
     ])

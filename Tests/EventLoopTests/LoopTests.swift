@@ -140,7 +140,7 @@ import Testing
     #expect(rounds > 16)
   }
 
-  @Test func `stop ends a run from another thread, and the loop can run again`() throws {
+  @Test func `another thread can stop the loop, which can then run again`() throws {
     let loop = try EventLoop()
     try Thread.start(name: "stopper") { loop.stop() }
     loop.run()
@@ -161,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `a source is notified repeatedly while it does not read`() throws {
+  @Test func `a readable descriptor is reported repeatedly until it is read`() throws {
     let loop = try EventLoop()
     let pipe = try Pipe()
     try pipe.writer.write("x")

@@ -17,7 +17,7 @@ import Testing
     let list = Mutex<[String]>([])
   }
 
-  @Test func `a line has time, level, component, message and fields`() throws {
+  @Test func `a log line has time, level, component, message and fields`() throws {
     let line = try #require(
       lines { $0.info("became leader", ["term": 4, "name": "m 1", "empty": ""]) }.first)
     let parts = line.split(separator: " ", maxSplits: 1)
@@ -26,7 +26,7 @@ import Testing
     #expect(parts[0].wholeMatch(of: pattern) != nil)
   }
 
-  @Test func `lines below the minimum level are not evaluated`() {
+  @Test func `log messages below the minimum level are not evaluated`() {
     var evaluated = 0
     func count() -> String {
       evaluated += 1
@@ -51,7 +51,7 @@ import Testing
 }
 
 @Suite struct `Metrics in the Prometheus format` {
-  @Test func `families are sorted and typed`() {
+  @Test func `metric families are exported sorted by name and with their types`() {
     let registry = MetricsRegistry()
     let puts = registry.counter("b_total", help: "Bs.", labels: ["kind": "a\"\\\n"])
     let size = registry.gauge("a_bytes", help: "Line one\nline two")
@@ -141,7 +141,7 @@ import Testing
     #expect(CivilTime(WallTime(milliseconds: seconds * 1000)).description == text)
   }
 
-  @Test func `milliseconds are kept`() {
+  @Test func `a formatted log time includes milliseconds`() {
     #expect(
       CivilTime(WallTime(milliseconds: 1_700_000_000_007)).description
         == "2023-11-14T22:13:20.007Z")

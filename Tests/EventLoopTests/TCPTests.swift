@@ -88,7 +88,7 @@ import Testing
     listener.close()
   }
 
-  @Test func `a wildcard listener leaves the other family to a listener that requests it`() throws {
+  @Test func `a wildcard listener lets another listener bind the other IP family`() throws {
     let port = try freeAddress().port
     let all = ["0.0.0.0", "::", "::1"].compactMap { SocketHost($0) }.map {
       SocketAddress($0, port: port)
@@ -166,7 +166,7 @@ import Testing
     #expect(runUntil { client.reason != nil && server.reason != nil })
   }
 
-  @Test func `unread input does not turn a close into a reset`() throws {
+  @Test func `closing with unread input does not send a TCP reset`() throws {
     let (client, server) = try pair()
     // The server responds without reading what the client is still sending.
     server.connection?.pauseReading()
@@ -230,7 +230,7 @@ import Testing
     #expect(runUntil { client.reason != nil })
   }
 
-  @Test func `a hundred connections share the loop`() throws {
+  @Test func `one event loop serves a hundred connections`() throws {
     var accepted: [Peer] = []
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
       [loop] socket, address in

@@ -62,7 +62,7 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
 
 @Suite struct `Interoperability with Python hpack` {
   @Test(arguments: 1...4)
-  func `blocks encoded by hpack decode to the original fields`(seed: Int) throws {
+  func `header blocks from Python's hpack decode to the original fields`(seed: Int) throws {
     let peer = try PythonHTTP2Peer("encode", seed: seed)
     let lines = try peer.readLines()
     #expect(peer.failureMessage() == "")
@@ -77,7 +77,7 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
   }
 
   @Test(arguments: 1...4)
-  func `hpack decodes Keelson's blocks to the original fields`(seed: Int) throws {
+  func `Python's hpack decodes Keelson's header blocks to the original fields`(seed: Int) throws {
     var random = PRNG(seed: UInt64(seed))
     let lists = (0..<200).map { _ in Exchange.fields(&random) }
     let peer = try PythonHTTP2Peer("decode", seed: seed)

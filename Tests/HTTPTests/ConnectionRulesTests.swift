@@ -214,7 +214,7 @@ import Testing
     #expect(server.failure == .abuse(.rapidReset))
   }
 
-  @Test func `the same number of resets over several seconds is allowed`() {
+  @Test func `many stream resets are allowed if they are spread over several seconds`() {
     var server = ServerUnderTest()
     for number in 0..<6000 {
       if number % 1000 == 0 { server.connection.replenishAbuseBudgets() }

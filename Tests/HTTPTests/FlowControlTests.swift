@@ -105,7 +105,7 @@ import Testing
     #expect(position <= 2)
   }
 
-  @Test func `a congested stream becomes writable again once most is sent`() throws {
+  @Test func `a congested stream becomes writable again once most of its data is sent`() throws {
     var server = try Self.server(streams: 1, window: 1 << 24)
     server.receive(frame(8, bigEndian(1 << 24)))
     server.connection.sendData(
@@ -150,7 +150,7 @@ import Testing
     #expect(received == expected)
   }
 
-  @Test func `received data is credited in batches`() throws {
+  @Test func `WINDOW_UPDATE frames for received data are sent in batches`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
     let part = frame(0, stream: 1, [UInt8](repeating: 1, count: 16_384))
@@ -168,7 +168,7 @@ import Testing
     #expect(updates.filter { $0.stream == 0 }.map(\.payload) == [bigEndian(1 << 21)])
   }
 
-  @Test func `withheld credit stops one stream only`() throws {
+  @Test func `withholding one stream's window updates does not block other streams`() throws {
     var server = ServerUnderTest()
     server.receive(
       frame(1, flags: 0x4, stream: 1, postBlock) + frame(1, flags: 0x4, stream: 3, postBlock))

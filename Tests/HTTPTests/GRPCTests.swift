@@ -19,7 +19,7 @@ import Testing
     }
   }
 
-  @Test func `a partial message leaves the reader between boundaries`() throws {
+  @Test func `after a partial message, the reader is not at a message boundary`() throws {
     var reader = GRPCMessageReader(messageBytesMax: 100)
     var messages: [Bytes] = []
     try reader.receive(Bytes([0, 0, 0, 0, 2, 1]), into: &messages)

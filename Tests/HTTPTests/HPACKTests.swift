@@ -25,7 +25,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
 
 @Suite struct `Header compression, RFC 7541 appendix C` {
   @Test(arguments: [(UInt32(10), UInt8(5), "0a"), (1337, 5, "1f9a0a"), (42, 8, "2a")])
-  func `C.1 integers`(value: UInt32, prefixBits: UInt8, expected: String) {
+  func `integers match RFC 7541 C.1`(value: UInt32, prefixBits: UInt8, expected: String) {
     var buffer = ByteBuffer()
     HPACKEncoder.write(integer: value, prefixBits: prefixBits, flags: 0, into: &buffer)
     #expect(Hex.encode(buffer.bytes) == expected)
@@ -39,7 +39,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     HPACKExample("1008 7061 7373 776f 7264 0673 6563 7265 74", [["password", "secret"]], 0),
     HPACKExample("82", [[":method", "GET"]], 0),
   ])
-  func `C.2 single fields`(example: HPACKExample) throws {
+  func `single header fields match the examples of RFC 7541 C.2`(example: HPACKExample) throws {
     try check([example], tableBytesMax: 4096)
   }
 
@@ -57,7 +57,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     ],
   ]
 
-  @Test func `C.3 requests without Huffman coding`() throws {
+  @Test func `requests without Huffman coding match RFC 7541 C.3`() throws {
     try check(
       [
         HPACKExample("8286 8441 0f77 7777 2e65 7861 6d70 6c65 2e63 6f6d", Self.requests[0], 57),
@@ -68,7 +68,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
       ], tableBytesMax: 4096)
   }
 
-  @Test func `C.4 requests with Huffman coding`() throws {
+  @Test func `requests with Huffman coding match RFC 7541 C.4`() throws {
     try check(
       [
         HPACKExample("8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff", Self.requests[0], 57),
@@ -95,7 +95,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     ],
   ]
 
-  @Test func `C.5 responses without Huffman coding evict from a table of 256 bytes`() throws {
+  @Test func `responses without Huffman coding evict table entries as in RFC 7541 C.5`() throws {
     try check(
       [
         HPACKExample(
@@ -114,7 +114,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
       ], tableBytesMax: 256)
   }
 
-  @Test func `C.6 responses with Huffman coding evict from a table of 256 bytes`() throws {
+  @Test func `responses with Huffman coding evict table entries as in RFC 7541 C.6`() throws {
     try check(
       [
         HPACKExample(
@@ -213,7 +213,7 @@ func pairs(_ fields: some Sequence<HeaderField>) -> [[String]] {
     "000141 0161", "00012e3a0161", "0001 20 0161", "00016101 0a", "000161020061",
     "0000 0161",
   ])
-  func `forbidden characters make a section invalid, not the connection`(block: String) throws {
+  func `forbidden characters invalidate the headers but not the connection`(block: String) throws {
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     let section = try? decoder.decode(try bytes(hex: block))
     #expect(section?.isValid != true)

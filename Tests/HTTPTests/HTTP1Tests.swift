@@ -111,7 +111,7 @@ import Testing
     #expect(events("\n") == events("\r\n") && events("\n").last == .end)
   }
 
-  @Test func `an endless head is rejected by the size limit`() {
+  @Test func `an endless header section is rejected by the size limit`() {
     let line = "X: " + String(repeating: "a", count: 1000) + "\r\n"
     let text = "GET / HTTP/1.1\r\nHost: a\r\n" + String(repeating: line, count: 1100)
     #expect(Self.failure(Self.read(text)) == .headTooLarge)
@@ -122,13 +122,13 @@ import Testing
   }
 
   /// Go's servers accept 1 MiB (http.DefaultMaxHeaderBytes).
-  @Test func `a head of almost 1 MiB is read`() {
+  @Test func `a header section of almost 1 MiB is parsed`() {
     let line = "X: " + String(repeating: "a", count: 1019) + "\r\n"
     let text = "GET / HTTP/1.1\r\nHost: a\r\n" + String(repeating: line, count: 1020) + "\r\n"
     #expect(Self.failure(Self.read(text)) == nil)
   }
 
-  @Test func `responses end by length, by chunks, by rule or with the connection`() {
+  @Test func `a response body is delimited by length, chunks, its status or a close`() {
     var parser = HTTP1Parser(role: .client)
     var events: [HTTP1Event] = []
     parser.receive("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n", into: &events)

@@ -135,7 +135,7 @@ import Testing
     #expect(try server.sent().isEmpty)
   }
 
-  @Test func `data before headers is a programmer error`() async {
+  @Test func `sending data before headers traps`() async {
     await #expect(processExitsWith: .failure) {
       var server = ServerUnderTest()
       server.receive(frame(1, flags: 0x5, stream: 1, postBlock))

@@ -19,7 +19,7 @@ import Testing
   }
 
   /// encoding/json's floatEncoder.
-  @Test func `small numbers have exponents`() throws {
+  @Test func `very small numbers are written with an exponent, as in Go`() throws {
     let numbers = try JSONValue(parsing: "[0.000001,0.0000001,-2.50,1.5e300,1.25e-10,123456.789]")
     #expect(numbers.goJSON == "[0.000001,1e-7,-2.5,1.5e+300,1.25e-10,123456.789]")
   }

@@ -118,7 +118,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     }
   }
 
-  @Test func `depth and length are bounded`() throws {
+  @Test func `input that exceeds the depth or length limit is rejected`() throws {
     let nested = String(repeating: "[", count: 4) + String(repeating: "]", count: 4)
     #expect(throws: Never.self) {
       try JSONValue(parsing: Bytes(nested), options: JSONOptions(depthMax: 4))
@@ -205,7 +205,7 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     #expect(value.text() == #"{"a":[1,[],{"b":null}],"c":{}}"#)
   }
 
-  @Test func `objects are equal in any order`() {
+  @Test func `objects are equal regardless of the order of their members`() {
     let left: JSONValue = ["a": 1, "b": 2]
     let right: JSONValue = ["b": 2, "a": 1]
     #expect(left == right)

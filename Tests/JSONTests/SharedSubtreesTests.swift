@@ -97,7 +97,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     #"{ "application" : "one", "b" : "\"\n" }"#, #"{"application":"café crème","b":0.5}"#,
     "{" + (0..<40).map { #""m\#($0)":1,"# }.joined() + #""application":"one","b":2}"#,
   ])
-  func `a shared object behaves like any other`(labels: String) throws {
+  func `an object with shared storage behaves like an unshared one`(labels: String) throws {
     var subtrees = SharedSubtrees(below: ["labels"])
     let plain = try JSONValue(parsing: Bytes(labels))
     let edits: [(inout JSONObject) -> Void] = [
@@ -166,7 +166,7 @@ private func address(_ value: JSONValue?) -> UInt? {
     }
   }
 
-  @Test func `a value that the parser would reject is not plainly readable`() throws {
+  @Test func `the fast validity check never accepts a value that the parser rejects`() throws {
     let member = JSONObject.Member(name: "a", value: 1)
     #expect(JSONValue.object(JSONObject(distinct: [member])).isKnownToParse(depthMax: 1))
     let twice = JSONValue.object(JSONObject(distinct: [member, member]))

@@ -15,7 +15,7 @@ import Testing
     }
   }
 
-  @Test func `one long operation is aborted and named in the log`() async {
+  @Test func `an operation that runs too long aborts the process and is named in the log`() async {
     let result = await #expect(processExitsWith: .failure, observing: [\.standardErrorContent]) {
       try Self.work(changingContext: false)
     }

@@ -58,7 +58,7 @@ private final class ScratchDirectory {
 }
 
 @Suite struct `A directory watch` {
-  @Test func `the watch reports written, moved-in and removed files by name`() throws {
+  @Test func `a directory watch reports written, moved-in and removed files by name`() throws {
     let scratch = try ScratchDirectory()
     let watch = try DirectoryWatch()
     let token = try watch.add(scratch.path)
@@ -74,7 +74,7 @@ private final class ScratchDirectory {
     #expect(try watch.readChanges().isEmpty)
   }
 
-  @Test func `the watch reports a close by a writer but not by a reader`() throws {
+  @Test func `a directory watch reports a close by a writer but not by a reader`() throws {
     let scratch = try ScratchDirectory()
     let path = scratch.path + "/lock"
     let writer = try Files.open(path, [.write, .create])

@@ -6,7 +6,7 @@ import Testing
 @Suite struct `Schema checks` {
   private let schema = Schema.kubernetes
 
-  @Test func `a shared object that passed one check still gets the others`() throws {
+  @Test func `a cached result of one schema check does not skip the other checks`() throws {
     let json: JSONValue = ["name": "main", "value": "", "port": "http"]
     let shared = try #require(json.object).withText
     let variable = try #require(schema.type("core.v1.EnvVar"))

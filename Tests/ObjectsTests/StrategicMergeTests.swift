@@ -160,7 +160,7 @@ import Testing
           """#)))
   }
 
-  @Test func `the previous member of a union is removed`() throws {
+  @Test func `switching a union to another field removes the union's previous field`() throws {
     let patch = ThreeWayMerge.makePatch(
       original: try object(#"{"strategy":{"type":"RollingUpdate"}}"#),
       modified: try object(#"{"strategy":{"type":"Recreate"}}"#),

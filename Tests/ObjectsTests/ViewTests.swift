@@ -4,7 +4,7 @@ import Objects
 import Testing
 
 @Suite struct `A typed view` {
-  @Test func `keeps unknown fields at every level when a field is written`() {
+  @Test func `writing a field keeps unknown fields at every level`() {
     var pod = CoreV1.Pod(value: ["a": 1, "spec": ["b": 2, "containers": [["name": "c", "d": 3]]]])
     pod.spec.nodeName = "n1"
     pod.spec.containers[0].image = "web"
@@ -12,7 +12,7 @@ import Testing
     #expect(pod.value == ["a": 1, "spec": ["b": 2, "containers": [container], "nodeName": "n1"]])
   }
 
-  @Test func `writes zero values as Go does`() {
+  @Test func `zero values are written as Go writes them`() {
     let status = AppsV1.ReplicaSetStatus {
       ($0.replicas, $0.readyReplicas, $0.conditions) = (0, 0, [])
     }
@@ -28,17 +28,17 @@ import Testing
   @Test(
     arguments: [nil, true, "x", 7, [1], ["nodeName": 1, "containers": "c", "priority": "1"]]
       as [JSONValue])
-  func `reads a value of the wrong type as absent`(spec: JSONValue) {
+  func `a value of the wrong type is read as absent`(spec: JSONValue) {
     let pod = CoreV1.Pod(value: ["spec": spec])
     #expect(pod.spec.nodeName == "" && pod.spec.containers.isEmpty && pod.spec.priority == nil)
   }
 
-  @Test func `skips list elements that are not objects`() {
+  @Test func `list elements that are not objects are skipped`() {
     #expect(
       CoreV1.PodSpec(value: ["containers": [1, ["name": "c"]]]).containers.map(\.name) == ["c"])
   }
 
-  @Test func `leaves a stored condition as it is if only empty fields differ`() {
+  @Test func `a stored condition is unchanged if only empty fields differ`() {
     let stored: JSONValue = [
       "type": "A", "status": "True", "message": "", "lastProbeTime": nil,
       "lastTransitionTime": "2026-01-01T00:00:00Z",
@@ -48,12 +48,12 @@ import Testing
     #expect(conditions.map(\.value) == [stored])
   }
 
-  @Test func `clamps a field of 32 bits`() {
+  @Test func `an out-of-range value of a 32-bit field is clamped`() {
     #expect(
       AppsV1.ReplicaSetSpec(value: ["replicas": .number(Int64.max)]).replicas == 2_147_483_647)
   }
 
-  @Test func `changes the transition time of a condition only with its status`() {
+  @Test func `a condition's transition time changes only with its status`() {
     var conditions: [Condition] = []
     conditions.set(.init("Ready", "False", "A", ""), at: WallTime(milliseconds: 1000))
     conditions.set(.init("Ready", "False", "B", ""), at: WallTime(milliseconds: 2000))

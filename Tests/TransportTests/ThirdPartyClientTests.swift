@@ -20,13 +20,13 @@ import Transport
   /// The curl options that print the HTTP version and status after the body.
   private let writeOut = ["-w", "%{http_version} %{http_code}"]
 
-  @Test func `curl speaks HTTP/1.1`() throws {
+  @Test func `curl gets a response over HTTP/1.1`() throws {
     let server = try EchoServer(loop: EventLoop())
     let run = try curl(server, ["--http1.1", server.url + "/hello"] + writeOut)
     #expect(run.output == "hello\n1.1 200", "\(run.errors)")
   }
 
-  @Test func `curl speaks HTTP/2 with prior knowledge`() throws {
+  @Test func `curl gets a response over HTTP/2 with prior knowledge`() throws {
     let server = try EchoServer(loop: EventLoop())
     let run = try curl(server, ["--http2-prior-knowledge", server.url + "/hello"] + writeOut)
     #expect(run.output == "hello\n2 200", "\(run.errors)")
@@ -91,7 +91,7 @@ import Transport
     #expect(server.pendingBytesMax < 1_200_000)
   }
 
-  @Test func `HEAD has the length and no body`() throws {
+  @Test func `a HEAD response has a Content-Length and no body`() throws {
     let server = try EchoServer(loop: EventLoop())
     let run = try curl(server, ["--http1.1", "-I", server.url + "/hello"])
     #expect(run.output.contains("content-length: 6\r\n"), "\(run.errors)")
@@ -157,7 +157,7 @@ import Transport
     "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nand now something quite different .........",
     "GET /hello HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
   ])
-  func `garbage gets an error response and closes the connection, but not the server`(
+  func `invalid input gets an error and a close, and the server keeps running`(
     _ garbage: String
   ) throws {
     let server = try EchoServer(loop: EventLoop())
@@ -171,7 +171,7 @@ import Transport
     #expect(run.output == "hello\n")
   }
 
-  @Test func `seeded mutations of good traffic never trap the server`() throws {
+  @Test func `randomly mutated requests never crash the server`() throws {
     var limits = HTTPServerLimits()
     limits.connectionsMax = 10_000
     let server = try EchoServer(loop: EventLoop(), limits: limits)

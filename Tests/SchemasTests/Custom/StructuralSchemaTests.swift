@@ -39,7 +39,7 @@ func yaml(_ text: String) throws -> JSONObject {
   }
 
   /// The Gateway API defines its addresses this way, and kube-apiserver 1.33 names the format.
-  @Test func `errors are reported for the branch that matches the value best`() throws {
+  @Test func `errors are reported for the alternative schema that matches the value best`() throws {
     let schema = try schema(
       """
       {a: {type: object, properties: {type: {type: string}, value: {type: string}}, oneOf: [
@@ -68,7 +68,7 @@ func yaml(_ text: String) throws -> JSONObject {
         == ["s", "l[0]", "m.b", "k[0].v"].map { "\($0): Too long: may not be more than 2 bytes" })
   }
 
-  @Test func `a rule that an unchanged part violates causes a warning`() throws {
+  @Test func `a CEL rule that an unchanged field violates causes only a warning`() throws {
     let schema = try schema(
       """
       {o: {type: object, properties: {a: {type: integer}, b: {type: integer}},
@@ -179,15 +179,15 @@ func yaml(_ text: String) throws -> JSONObject {
     (".l[?(@.n >= 1.5)].n", "2"), (".l[?(@.n<1)].n", nil), (".l[?(@.n<=1)].n", "1"),
     (".l[?(@.on==true)].n", "3"), (".l[?(@.in)].n", "2"), (".l[?(@.in.deep=='x')].n", "2"),
   ])
-  func `a path selects its first matching value`(path: String, found: String?) throws {
+  func `a JSONPath selects its first matching value`(path: String, found: String?) throws {
     var budget = 1000
     #expect(try #require(JSONPath(path)).firstMatch(in: object, budget: &budget)?.text() == found)
   }
 
   @Test(arguments: [".a[", ".a[x]", ".a[::0]", ".a[?(@.b==)]", ".a['b]", ".a}"])
-  func `a malformed path is rejected`(path: String) { #expect(JSONPath(path) == nil) }
+  func `a malformed JSONPath is rejected`(path: String) { #expect(JSONPath(path) == nil) }
 
-  @Test func `a search that would take exponential time is aborted`() throws {
+  @Test func `a JSONPath search that would take exponential time is aborted`() throws {
     let deep = (0..<100).reduce(JSONValue.null) { inner, _ in ["a": inner] }
     let path = try #require(JSONPath(String(repeating: "..a", count: 20) + ".b"))
     var budget = 1_000_000
