@@ -106,7 +106,7 @@ struct AutoscaledWorld {
     Array(repeating: value, count: count)
   }
 
-  @Test(arguments: ScaleTarget.kinds)
+  @Test(arguments: WorkloadScale.kinds)
   func `the autoscaler scales up immediately, and down after five minutes`(kind: Kind) {
     var cluster = AutoscaledWorld(kind, replicas: 3)
     #expect(cluster.run([150, 165, 300, 300]) == [3, 3, 6, 6])

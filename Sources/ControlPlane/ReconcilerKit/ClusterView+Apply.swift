@@ -29,8 +29,7 @@ extension ClusterView {
             value: value))
       case .put(let key, let value), .putEvent(let key, let value):
         guard let json = Self.decoded(value) else { preconditionFailure("not a JSON object") }
-        _ = put(
-          StoredObject(key: key, json: json, createRevision: created, modRevision: revision))
+        _ = put(StoredObject(key: key, json: json, createRevision: created, modRevision: revision))
       case .delete(let key): _ = remove(key)
       }
     }

@@ -13,7 +13,7 @@ public protocol Reconciler: Sendable {
   var name: String { get }
   /// Whether only an elected leader runs the reconciler, while other replicas are on standby. If
   /// false, all replicas run concurrently, so each step must compare all the state that it relies
-  /// on.
+  /// on. True by default.
   var electsLeader: Bool { get }
   /// Whether a key is delayed after a slow write, so that its next plan covers several changes.
   /// Useful for reconcilers that aggregate many pods. False by default.
@@ -46,6 +46,8 @@ public protocol Reconciler: Sendable {
 extension Reconciler {
   /// Follows kube-controller-manager's naming, such as `deployment-controller`.
   public var eventSource: String { "\(name)-controller" }
+
+  public var electsLeader: Bool { true }
 
   public var batchesChanges: Bool { false }
 

@@ -68,39 +68,30 @@ extension Rejection {
   public var message: String {
     switch self {
     case .invalid(let kind, let name, let errors):
-      return
-        "\(Self.groupQualifiedName(kind.name, kind)) \"\(name)\" is invalid: \(Self.aggregateMessage(errors))"
-    case .badRequest(let text), .failed(let text): return text
-    case .denied(let denial): return denial.message
+      "\(Self.subject(kind, name, as: kind.name)) is invalid: \(Self.aggregateMessage(errors))"
+    case .badRequest(let text), .failed(let text): text
+    case .denied(let denial): denial.message
     case .awaitsWebhooks(let calls):
-      return "no response yet from \(calls.map(\.invocation.webhook).joined(separator: ", "))"
-    case .awaitsConversion(let call): return "not yet converted to \(call.version.apiVersion)"
-    case .needsAPIServer(let subject): return "only an API server can evaluate \(subject)"
+      "no response yet from \(calls.map(\.invocation.webhook).joined(separator: ", "))"
+    case .awaitsConversion(let call): "not yet converted to \(call.version.apiVersion)"
+    case .needsAPIServer(let subject): "only an API server can evaluate \(subject)"
     case .forbidden(let kind, let name, let reason):
-      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: \(reason)"
+      "\(Self.subject(kind, name)) is forbidden: \(reason)"
     case .namespaceTerminating(let kind, let name, let namespace):
-      return
-        "\(Self.qualifiedResourceName(kind)) \"\(name)\" is forbidden: unable to create new content in "
+      "\(Self.subject(kind, name)) is forbidden: unable to create new content in "
         + "namespace \(namespace) because it is being terminated"
-    case .notFound(let kind, let name):
-      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" not found"
-    case .alreadyExists(let kind, let name):
-      return "\(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
+    case .notFound(let kind, let name): "\(Self.subject(kind, name)) not found"
+    case .alreadyExists(let kind, let name): "\(Self.subject(kind, name)) already exists"
     case .beingDeleted(let kind, let name):
-      return
-        "object is being deleted: \(Self.qualifiedResourceName(kind)) \"\(name)\" already exists"
+      "object is being deleted: \(Self.subject(kind, name)) already exists"
     case .conflict(let kind, let name, let reason):
-      return
-        "Operation cannot be fulfilled on \(Self.qualifiedResourceName(kind)) \"\(name)\": \(reason)"
+      "Operation cannot be fulfilled on \(Self.subject(kind, name)): \(reason)"
     }
   }
 
-  private static func qualifiedResourceName(_ kind: Kind) -> String {
-    groupQualifiedName(kind.plural, kind)
-  }
-
-  private static func groupQualifiedName(_ name: String, _ kind: Kind) -> String {
-    kind.group.isEmpty ? name : "\(name).\(kind.group)"
+  /// Returns text such as `deployments.apps "web"`. `type` replaces the plural resource name.
+  private static func subject(_ kind: Kind, _ name: String, as type: String? = nil) -> String {
+    "\(type ?? kind.plural)\(kind.group.isEmpty ? "" : ".\(kind.group)") \"\(name)\""
   }
 
   /// Joins the distinct errors, in brackets if there are several (field.ErrorList.ToAggregate).

@@ -17,7 +17,7 @@ public enum WriteIntent: Hashable, Sendable {
   case bind(pod: StoredObject, node: String)
   /// Deletes an object like a DELETE request. With finalizers or a grace period, it is only marked
   /// for deletion.
-  case delete(StoredObject, DeleteOptions)
+  case delete(StoredObject, DeleteOptions = DeleteOptions())
   /// Writes a key that is not an API object. If `from` is nil, the key must not exist.
   case put(StoreKey, JSONObject, from: StoredObject?)
   /// Creates a key that is not an API object, with an empty value. The write is unconditional, so

@@ -205,7 +205,6 @@ extension ControlComponent {
   mutating func handleFenceFailure(_ index: Int, created: Int64) {
     log("write rejected: no longer the leader", [["reconciler", runners[index].name]])
     runners[index].deactivate()
-    runners[index].election = .standby(created)
-    evaluateElection(index)
+    enterStandby(index, created: created)
   }
 }

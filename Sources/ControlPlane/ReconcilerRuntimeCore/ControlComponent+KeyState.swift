@@ -30,9 +30,8 @@ extension ControlComponent {
   mutating func requestUsage(_ usageRequest: UsageRequest, for key: WorkKey, of index: Int) {
     guard runners[index].keyStates[key]?.usageRequest == nil else { return }
     runners[index].keyStates[key, default: WorkKeyState()].usageRequest = usageRequest
-    emit(
-      .requestUsage(
-        WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key), usageRequest))
+    let ticket = WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key)
+    emit(.requestUsage(ticket, usageRequest))
   }
 
   mutating func handleUsageResponse(_ ticket: WaitingPlanTicket, _ outcome: UsageResponse.Outcome) {
@@ -48,9 +47,8 @@ extension ControlComponent {
   mutating func startExternalCall(_ externalCall: ExternalCall, for key: WorkKey, of index: Int) {
     guard runners[index].keyStates[key]?.hasExternalCallInFlight != true else { return }
     runners[index].keyStates[key, default: WorkKeyState()].hasExternalCallInFlight = true
-    emit(
-      .runExternalCall(
-        WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key), externalCall))
+    let ticket = WaitingPlanTicket(reconciler: index, term: runners[index].term, key: key)
+    emit(.runExternalCall(ticket, externalCall))
   }
 
   mutating func handleExternalCallOutcome(

@@ -31,19 +31,13 @@ struct PlanExecution: Sendable {
 
   var isFinished: Bool { steps.isEmpty && inFlight == 0 }
 
-  var maySend: Bool {
-    switch order {
-    case .sequential: inFlight == 0
-    case .independent: true
-    }
-  }
+  var maySend: Bool { order == .independent || inFlight == 0 }
 
   mutating func awaitRevision(_ informer: Int, _ revision: Int64) {
     if let index = awaitedRevisions.firstIndex(where: { $0.informer == informer }) {
       awaitedRevisions[index].revision = max(awaitedRevisions[index].revision, revision)
     } else {
-      awaitedRevisions.append(
-        WorkQueue<WorkKey>.RequiredRevision(informer: informer, revision: revision))
+      awaitedRevisions.append(.init(informer: informer, revision: revision))
     }
   }
 

@@ -32,7 +32,6 @@ struct ReconcilerRunner: Sendable {
   var withheldKeys: Set<StoreKey> = []
   var inFlight = 0
   var counters = ReconcilerStatus.Counters()
-  private let informerCount: Int
 
   init(
     _ reconciler: any Reconciler, registry: ObjectRegistry, informers: [Int], informerCount: Int
@@ -41,7 +40,6 @@ struct ReconcilerRunner: Sendable {
     self.registry = registry
     client = WriteOrigin.clientName(ofController: reconciler.name)
     self.informers = informers
-    self.informerCount = informerCount
     queue = WorkQueue(informers: informerCount) { $0.namespace }
     election = reconciler.electsLeader ? .waiting(until: nil) : nil
   }

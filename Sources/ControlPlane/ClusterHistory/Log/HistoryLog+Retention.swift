@@ -67,7 +67,7 @@ extension HistoryLog {
       start: WallTime(milliseconds: 0), end: gap?.end ?? last.time)
   }
 
-  private static func totalBytes(of entries: [Entry]) -> Int {
+  static func totalBytes(of entries: [Entry]) -> Int {
     entries.reduce(0) { $0 + Int($1.location.length) }
   }
 

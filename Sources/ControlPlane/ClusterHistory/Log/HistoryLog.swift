@@ -138,7 +138,7 @@ struct HistoryLog {
     var segments: [Segment] = []
     for segment in manifest.segments {
       let entries = (positions[segment.number] ?? []).map { index.entries[Int($0)] }
-      if entries.reduce(0, { $0 + Int($1.location.length) }) == segment.length {
+      if Self.totalBytes(of: entries) == segment.length {
         segments.append(segment)
       } else if !entries.isEmpty {
         segments.append(try copyToNewSegment(entries))

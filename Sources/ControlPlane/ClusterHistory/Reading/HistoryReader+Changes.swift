@@ -11,13 +11,11 @@ extension HistoryReader {
   /// Returns the newest changes, newest first. If there are more, `next` is the value of `until`
   /// for the next page.
   func changes() throws -> JSONValue {
-    let (since, until) = (
-      try revisionParameter("since") ?? 0, try revisionParameter("until") ?? request.revision
-    )
+    let since = try revisionParameter("since") ?? 0
+    let until = try revisionParameter("until") ?? request.revision
     let limit = min(max(try integerParameter("limit") ?? 100, 1), 10_000)
-    let (user, includesControllers) = (
-      request["user"].map { Bytes($0) }, request["controllers"] != "false"
-    )
+    let user = request["user"].map { Bytes($0) }
+    let includesControllers = request["controllers"] != "false"
     var candidates = AnySequence(index.entries(after: since, through: until).reversed())
     if named != nil { candidates = AnySequence(index.versions(from: try namedObject().last)) }
     var items: [JSONValue] = []
@@ -53,8 +51,7 @@ extension HistoryReader {
     case (.terminate, .remove): action = "removed"
     case (.terminate, .terminate), (.some, .update):
       let (old, new) = (try previous.map(storedObject) ?? JSONObject(), try storedObject(entry))
-      fields = FieldChange.all(
-        from: DeclaredContent.declaredFields(old), to: DeclaredContent.declaredFields(new))
+      fields = FieldChange.declaredChanges(from: old, to: new)
       if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.directory)) {
         action = "finished"
       }

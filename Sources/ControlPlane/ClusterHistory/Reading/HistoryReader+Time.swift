@@ -31,9 +31,9 @@ extension HistoryReader {
     gaps.filter { $0.through > start && $0.after < end }
   }
 
-  private func resolveRevisionAndGap(_ parameter: String) throws -> (
-    revision: Int64, gap: HistoryGap?
-  )? {
+  private func resolveRevisionAndGap(_ parameter: String) throws
+    -> (revision: Int64, gap: HistoryGap?)?
+  {
     guard let text = request[parameter] else { return nil }
     if let revision = Int64(text), revision >= 0 {
       guard revision <= request.revision else {

@@ -66,9 +66,8 @@ extension HistoryLog {
     guard change.operation != .remove else { return try append(change) }
     var digest: HistoryDigest?
     if change.operation == .update {
-      let (text, cached) = (
-        HistoryDigest.contentHash(of: value, in: collection), known.flatMap { index[digestOf: $0] }
-      )
+      let text = HistoryDigest.contentHash(of: value, in: collection)
+      let cached = known.flatMap { index[digestOf: $0] }
       // Do not skip an undo's write that changes only the field managers, because a later undo
       // needs them.
       let isByUndo = UndoTag.parse(WriteOrigin(decoding: change.origin).client) != nil

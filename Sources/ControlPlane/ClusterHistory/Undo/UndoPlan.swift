@@ -67,9 +67,8 @@ extension UndoPlan {
     (steps, deferred) = (now.compactMap(UndoStep.init), later.compactMap(UndoStep.init))
     guard steps.count == now.count, deferred.count == later.count else { return nil }
     func stringList(_ name: String) -> [String] { json[name]?.array?.compactMap(\.string) ?? [] }
-    (conflicts, notes, problems) = (
-      stringList("conflicts"), stringList("notes"), stringList("problems")
-    )
+    (conflicts, problems) = (stringList("conflicts"), stringList("problems"))
+    notes = stringList("notes")
     (terminating, recovering) = (stringList("terminating"), stringList("recovering"))
     unready = json["unready"]?.array?.compactMap(\.string)
     (forecast, predictsFailure) = (json["forecast"] ?? .null, json["predictsFailure"] == true)

@@ -55,9 +55,8 @@ public struct UndoRun: Sendable {
   private static let ownerUpdatesMax = 3
 
   public init(approved: UndoPlan, options: Options, now: Instant) {
-    (self.approved, plan, self.options, deadline) = (
-      approved, approved, options, now + options.timeout
-    )
+    (self.approved, plan, self.options) = (approved, approved, options)
+    deadline = now + options.timeout
     for step in approved.steps + approved.deferred {
       allowed[Request(path: step.path, action: step.action), default: 0] += 1
       // Also allow an update, because a controller may create the object first, as it does the

@@ -52,9 +52,8 @@ public struct UndoStep: Equatable, Sendable {
 
   var json: JSONValue {
     var (json, request) = (preview.object ?? JSONObject(), JSONObject())
-    (request["path"], request["body"], request["managedFields"]) = (
-      .string(path), body, managedFields
-    )
+    (request["path"], request["body"]) = (.string(path), body)
+    request["managedFields"] = managedFields
     json["request"] = .object(request)
     return .object(json)
   }

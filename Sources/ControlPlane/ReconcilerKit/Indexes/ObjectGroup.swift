@@ -106,11 +106,7 @@ public enum ObjectGroup: Hashable, Sendable {
     case .servicesWithAddress, .servicesWithNodePort, .servicesWithNonCanonicalAddresses,
       .loadBalancers:
       true
-    case .users, .volumes, .freeVolumes, .claims, .deploymentsWatchingConfig, .ingresses,
-      .autoscalers, .csiVolume, .attachments, .tokenSecrets, .grants, .proxyReports,
-      .reportsWithoutPolicies, .reservedClaims, .allocatedClaims, .slices, .pool,
-      .namespacesReservingHosts:
-      false
+    default: false
     }
   }
 
@@ -135,17 +131,15 @@ public enum ObjectGroup: Hashable, Sendable {
     }
     let secrets = spec.tls.map { ObjectKey(.secret, namespace: namespace, name: $0.secretName) }
     func pathSegments(_ name: String) -> [String] {
-      (ingress.meta.annotations["nginx.ingress.kubernetes.io/" + name] ?? "").trimmed.split(
-        byte: "/"
-      ).map(String.init)
+      let text = ingress.meta.annotations["nginx.ingress.kubernetes.io/" + name] ?? ""
+      return text.trimmed.split(byte: "/").map(String.init)
     }
     var annotated = ["auth-secret", "proxy-ssl-secret"].map {
       PodConfigSources.key(.secret, pathSegments($0).last ?? "", in: namespace)
     }
     let authority = pathSegments("auth-url").dropFirst().first ?? ""
-    annotated.append(
-      ObjectKey(
-        serviceHost: authority.prefix { $0 != ":" && $0 != "?" }.lowercased(), from: namespace))
+    let host = authority.prefix { $0 != ":" && $0 != "?" }.lowercased()
+    annotated.append(ObjectKey(serviceHost: host, from: namespace))
     let referenced = services + secrets + annotated.compactMap(\.self)
     let others = referenced.map(\.namespace).filter { $0 != namespace }
     return Set(referenced + others.map { ObjectKey(.namespace, name: $0) }).map(
@@ -200,12 +194,8 @@ extension ObjectKey {
 
   /// Returns nil if the name is invalid.
   public init?(claim reference: CoreV1.ObjectReference) {
-    guard
-      let key = PodConfigSources.key(
-        .persistentVolumeClaim, reference.name, in: reference.namespace)
-    else {
-      return nil
-    }
+    let key = PodConfigSources.key(.persistentVolumeClaim, reference.name, in: reference.namespace)
+    guard let key else { return nil }
     self = key
   }
 }

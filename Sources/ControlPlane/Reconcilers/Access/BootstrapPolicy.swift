@@ -21,16 +21,10 @@ public struct BootstrapPolicy: Sendable {
       let tokens = line.split(byte: " ").map(String.init)
       switch tokens[0] {
       case "role":
-        let namespace = Self.optionValue("in", of: tokens)
-        roles.append(
-          (Self.objectKey(.clusterRole, .role, tokens[1], namespace), Self.parseRole(tokens)))
+        roles.append((Self.objectKey(.clusterRole, .role, tokens), Self.parseRole(tokens)))
       case "bind":
-        let namespace = Self.optionValue("in", of: tokens)
-        bindings.append(
-          (
-            Self.objectKey(.clusterRoleBinding, .roleBinding, tokens[1], namespace),
-            Self.parseBinding(tokens)
-          ))
+        let key = Self.objectKey(.clusterRoleBinding, .roleBinding, tokens)
+        bindings.append((key, Self.parseBinding(tokens)))
       default:
         precondition(line.first == " ", "a rule is set off")
         let last = roles.count - 1
@@ -48,11 +42,11 @@ public struct BootstrapPolicy: Sendable {
     tokens.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
   }
 
-  private static func objectKey(
-    _ clusterKind: Kind, _ namespacedKind: Kind, _ name: String, _ namespace: String?
-  ) -> ObjectKey {
-    guard let namespace else { return ObjectKey(clusterKind, name: name) }
-    return ObjectKey(namespacedKind, namespace: namespace, name: name)
+  private static func objectKey(_ clusterKind: Kind, _ namespacedKind: Kind, _ tokens: [String])
+    -> ObjectKey
+  {
+    optionValue("in", of: tokens).map { ObjectKey(namespacedKind, namespace: $0, name: tokens[1]) }
+      ?? ObjectKey(clusterKind, name: tokens[1])
   }
 
   private static func parseRole(_ tokens: [String]) -> JSONObject {

@@ -10,7 +10,6 @@ import Registry
 /// to `false`.
 public struct BootstrapPolicyReconciler: Reconciler {
   public let name = "bootstrap-policy"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.clusterRole), .objects(.clusterRoleBinding), .objects(.namespace), .objects(.role),
     .objects(.roleBinding),
@@ -57,7 +56,7 @@ public struct BootstrapPolicyReconciler: Reconciler {
       guard view[Self.metricsReader] == nil,
         let role = BootstrapPolicy.kubernetes.roles.first(where: { $0.key == Self.metricsReader })
       else { return .nothing }
-      return ReconcilePlan([Step([.create(.clusterRole, role.object)])])
+      return .writing(.create(.clusterRole, role.object))
     }
   }
 

@@ -6,7 +6,6 @@ public import ReconcilerKit
 /// that it selects (kube-controller-manager's clusterrole-aggregation controller).
 public struct RoleAggregationReconciler: Reconciler {
   public let name = "clusterrole-aggregation"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.clusterRole)]
 
   public init() {}
@@ -15,14 +14,13 @@ public struct RoleAggregationReconciler: Reconciler {
     -> [WorkKey]
   {
     guard let changed = new ?? old else { return [] }
+    let versions = [old, new].compactMap(\.self)
     return view.objects(.clusterRole).compactMap { role in
       let selectors = Self.aggregationSelectors(of: role)
-      let isAffected =
-        role.key == changed.key
-        || [old, new].contains { other in
-          other.map { other in selectors.contains { $0.matches(other.meta.labels) } } ?? false
-        }
-      return isAffected && !selectors.isEmpty ? .key(role.key) : nil
+      let isAffected = selectors.contains { selector in
+        role.key == changed.key || versions.contains { selector.matches($0.meta.labels) }
+      }
+      return isAffected ? .key(role.key) : nil
     }
   }
 
@@ -46,7 +44,7 @@ public struct RoleAggregationReconciler: Reconciler {
     var updated = RBACV1.ClusterRole(role)
     guard rules != updated.rules else { return .nothing }
     updated.rules = rules
-    return ReconcilePlan([Step([.update(from: role, to: updated.json)])])
+    return .writing(.update(from: role, to: updated.json))
   }
 
   private static func aggregationSelectors(of role: StoredObject) -> [LabelSelector] {

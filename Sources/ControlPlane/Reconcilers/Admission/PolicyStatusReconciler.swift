@@ -6,7 +6,6 @@ public import ReconcilerKit
 /// and writes the results to the policy's status.
 public struct PolicyStatusReconciler: Reconciler {
   public let name = "validatingadmissionpolicy-status"
-  public let electsLeader = true
   public let collections: [KeyCollection] = .collections([
     .validatingAdmissionPolicy, .customResourceDefinition,
   ])
@@ -36,7 +35,6 @@ public struct PolicyStatusReconciler: Reconciler {
     }
     updated.status.observedGeneration = policy.meta.generation
     updated.status.json["typeChecking"] = PolicyTypeCheck.status(of: policy.json, among: view.types)
-    if policy.isEquivalent(to: updated.json) { return .nothing }
-    return ReconcilePlan([Step([.updateStatus(from: policy, to: updated.json)])])
+    return ReconcilePlan(.statusUpdate(of: policy, to: updated.json))
   }
 }

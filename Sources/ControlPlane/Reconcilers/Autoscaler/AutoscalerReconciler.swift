@@ -12,7 +12,6 @@ public import ReconcilerKit
 public struct AutoscalerReconciler: Reconciler {
   public let name = "horizontal-pod-autoscaler"
   public let eventSource = "horizontal-pod-autoscaler"
-  public let electsLeader = true
   public let collections: [KeyCollection]
   private let settings: AutoscalerSettings
 
@@ -26,9 +25,9 @@ public struct AutoscalerReconciler: Reconciler {
   /// Only workloads of `kinds` are watched and scaled.
   public init(_ settings: AutoscalerSettings = AutoscalerSettings(), kinds: [Kind] = Kind.all) {
     self.settings = settings
-    let targets = (ScaleTarget.kinds + [.apiService, .customResourceDefinition, .namespace]).filter(
-      kinds.contains)
-    collections = .collections([.event, .horizontalPodAutoscaler, .pod] + targets)
+    let optional = WorkloadScale.kinds + [.apiService, .customResourceDefinition, .namespace]
+    collections = .collections(
+      [.event, .horizontalPodAutoscaler, .pod] + optional.filter(kinds.contains))
   }
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
@@ -41,7 +40,7 @@ public struct AutoscalerReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
   {
-    guard let autoscaler = autoscaler(at: key, in: view),
+    guard let autoscaler = view.activeObject(.horizontalPodAutoscaler, at: key),
       let spec = AutoscalerSpec(autoscaler, settings)
     else {
       context.savedState = nil
@@ -90,19 +89,14 @@ public struct AutoscalerReconciler: Reconciler {
   public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
-    guard let autoscaler = autoscaler(at: key, in: view) else { return .nothing }
+    guard let autoscaler = view.activeObject(.horizontalPodAutoscaler, at: key) else {
+      return .nothing
+    }
     var report = AutoscalerReport(autoscaler, at: context.now)
     report.setUnableToScale(
       to: "update the target scale", AutoscalerFailure("FailedUpdateScale", "\(rejection)"))
     report.warnings = [AutoscalerFailure("FailedRescale", "\(rejection)")]
     return ReconcilePlan(report.statusAndEventSteps(in: view))
-  }
-
-  private func autoscaler(at key: WorkKey, in view: ClusterView) -> StoredObject? {
-    guard case .key(.object(let key)) = key, key.kind == .horizontalPodAutoscaler,
-      let autoscaler = view[key], !autoscaler.meta.isBeingDeleted
-    else { return nil }
-    return autoscaler
   }
 
   private func scalingHistory(
@@ -118,8 +112,8 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Returns the usage response if it is recent and matches the request.
-  private func recentUsage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse
-    .Outcome?
+  private func recentUsage(for request: UsageRequest, _ context: PlanContext)
+    -> UsageResponse.Outcome?
   {
     guard let response = context.usage, response.request == request,
       response.received.isWithin(settings.syncPeriod, before: context.now)

@@ -48,9 +48,8 @@ struct AutoscalerReport {
     scaling target: ScaleTarget, to replicas: Int64, because reason: String,
     in view: ClusterView
   ) -> [Step] {
-    let event = PlannedEvent(
-      regarding: autoscaler, reason: "SuccessfulRescale",
-      message: "New size: \(replicas); reason: \(reason)")
+    let event = PlannedEvent.normal(
+      autoscaler, "SuccessfulRescale", "New size: \(replicas); reason: \(reason)")
     // The scaling step comes last, because a failed plan discards its update of the scaling
     // history, which must include every change that was committed.
     return warningEventSteps(in: view) + [
@@ -67,7 +66,7 @@ struct AutoscalerReport {
 
   private func warningEventSteps(in view: ClusterView) -> [Step] {
     warnings.map {
-      PlannedEvent(regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message)
+      PlannedEvent.warning(autoscaler, $0.reason, $0.message)
     }.filter { $0.isUnrecorded(in: view) }.map { Step([], event: $0) }
   }
 }

@@ -1,4 +1,5 @@
 import HTTP
+import Registry
 import Schemas
 import Base
 import JSON
@@ -32,11 +33,10 @@ struct MetricSource {
       if case .external = subject { ["v1beta1.external"] } else {
         ["v1beta2.custom", "v1beta1.custom"]
       }
-    guard
-      let api = apis.first(where: {
-        view[ObjectKey(.apiService, name: "\($0).metrics.k8s.io")] != nil
-      })
-    else {
+    let registered = apis.first {
+      view[ObjectKey(.apiService, name: "\($0).metrics.k8s.io")] != nil
+    }
+    guard let api = registered else {
       guard view[ObjectKey(.namespace, name: "keelson-monitoring")] != nil else {
         throw Failure(
           text:
@@ -44,9 +44,8 @@ struct MetricSource {
         )
       }
       let query = try Self.prometheusQuery(metric, of: subject, in: namespace)
-      (path, isAdapter) = (
-        "\(Self.monitor)/api/v1/query?query=\(PercentEncoding.encoded(query))", false
-      )
+      path = "\(Self.monitor)/api/v1/query?query=\(PercentEncoding.encoded(query))"
+      isAdapter = false
       return
     }
     let parts = api.split(byte: ".")
@@ -76,8 +75,7 @@ struct MetricSource {
       else {
         throw Failure(text: "the kind \(object.kind) does not exist in \(version)")
       }
-      let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
-      return "\(resource)/\(encoded(object.name))/\(name)?metricLabelSelector=\(labels)"
+      return "\(kind.qualifiedPlural)/\(encoded(object.name))/\(name)?metricLabelSelector=\(labels)"
     }
   }
 
@@ -120,9 +118,8 @@ struct MetricSource {
       let isEqual = term.operator == "In" || term.operator == "DoesNotExist"
       matchers.append(try labelMatcher(term.key, isEqual ? "=~" : "!~", term.values))
     }
-    let (name, labels) = (
-      try validatedIdentifier(metric.name), "{" + matchers.joined(separator: ",") + "}"
-    )
+    let name = try validatedIdentifier(metric.name)
+    let labels = "{" + matchers.joined(separator: ",") + "}"
     return "sum\(grouping)(\(name)\(labels) or rate(\(name)_total\(labels)[2m]))"
   }
 

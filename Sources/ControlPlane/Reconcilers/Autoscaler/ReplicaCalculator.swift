@@ -102,9 +102,8 @@ struct ReplicaCalculator {
       guard groups.ready.pods > 0 else {
         throw metric.makeFetchFailure("no values were returned for the target's pods")
       }
-      (replicas, level) = (
-        self.desiredReplicas(groups, for: .average(milli: metric.target)), groups.ready.average
-      )
+      replicas = desiredReplicas(groups, for: .average(milli: metric.target))
+      level = groups.ready.average
     } else {
       let total = Int128(Int64(clamping: values.values.reduce(0, +)))
       // For a target on the total value, the ratio of usage to target is multiplied by the number
@@ -167,8 +166,8 @@ struct ReplicaCalculator {
     return podGroups
   }
 
-  private func usageByUID(for metric: ResourceMetric) throws(AutoscalerFailure) -> [String:
-    PodUsage]
+  private func usageByUID(for metric: ResourceMetric) throws(AutoscalerFailure)
+    -> [String: PodUsage]
   {
     let cause: String
     switch usage {

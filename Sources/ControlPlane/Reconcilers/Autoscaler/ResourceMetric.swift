@@ -6,10 +6,7 @@ struct AutoscalerFailure: Error, Equatable {
   let reason: String
   let message: String
 
-  init(_ reason: String, _ message: String) {
-    self.reason = reason
-    self.message = message
-  }
+  init(_ reason: String, _ message: String) { (self.reason, self.message) = (reason, message) }
 }
 
 /// A metric of the type `Resource` or `ContainerResource`. Amounts are in thousandths, and 128 bits

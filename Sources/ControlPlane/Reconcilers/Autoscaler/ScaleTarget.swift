@@ -2,6 +2,7 @@ import Base
 import JSON
 import Objects
 import ReconcilerKit
+import Registry
 import Schemas
 
 /// The workload whose replicas an autoscaler sets.
@@ -12,8 +13,6 @@ struct ScaleTarget {
   private let namespace: String
   private let path: MemberPath
 
-  static let kinds: [Kind] = [.deployment, .replicaSet, .replicationController, .statefulSet]
-
   init(of autoscaler: StoredObject, in view: ClusterView) throws(AutoscalerFailure) {
     namespace = autoscaler.objectKey?.namespace ?? "default"
     let reference = Autoscaler(autoscaler).spec.scaleTargetRef
@@ -21,16 +20,13 @@ struct ScaleTarget {
     let group = reference.apiVersion.split(byte: "/").dropLast().joined()
     let custom = view.types.storedKind(apiVersion: "\(group)/", name: kindName)
     let kinds =
-      Self.kinds
-      + [custom].compactMap { $0?.isCustom == true && $0?.isNamespaced == true ? $0 : nil }
+      WorkloadScale.kinds + [custom].compactMap(\.self).filter { $0.isCustom && $0.isNamespaced }
     guard let kind = kinds.first(where: { $0.name == kindName && $0.group == group }) else {
       throw AutoscalerFailure(
         "FailedGetScale", "no matches for kind \"\(kindName)\" in group \"\(group)\"")
     }
-    guard let object = view[ObjectKey(kind, namespace: namespace, name: name)]
-    else {
-      let resource = kind.plural + (group.isEmpty ? "" : ".\(group)")
-      throw AutoscalerFailure("FailedGetScale", "\(resource) \"\(name)\" not found")
+    guard let object = view[ObjectKey(kind, namespace: namespace, name: name)] else {
+      throw AutoscalerFailure("FailedGetScale", "\(kind.qualifiedPlural) \"\(name)\" not found")
     }
     let scale: WorkloadScale
     do {
@@ -65,8 +61,7 @@ struct ScaleTarget {
       view.members(of: .autoscalers(namespace: namespace, target: $0))
     }
     return candidates.sorted { $0.keyBytes < $1.keyBytes }.filter { other in
-      guard !other.meta.isBeingDeleted,
-        case .success(let target) = Result(catching: { try ScaleTarget(of: other, in: view) })
+      guard !other.meta.isBeingDeleted, let target = try? ScaleTarget(of: other, in: view)
       else { return false }
       return labels.contains(where: target.selector.matches)
     }

@@ -12,7 +12,6 @@ import Registry
 /// bootstrap token would give access to the Secrets of every node.
 public struct NodeCertificateApprover: Reconciler {
   public let name = "csrapproving"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.certificateSigningRequest), .objects(.clusterRole), .objects(.clusterRoleBinding),
     .objects(.node),
@@ -33,19 +32,17 @@ public struct NodeCertificateApprover: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
   {
-    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
+    guard let stored = view.activeObject(.certificateSigningRequest, at: key) else {
+      return .nothing
+    }
     let request = SigningRequest(stored.json)
     guard Self.awaitsApproval(request), let names = request.requestedNames(),
       SignerPolicy.violation(of: .nodeClient, to: names, usages: request.usages) == nil
     else { return .nothing }
-    let isRenewal = CertificatesV1.CertificateSigningRequest(stored).spec.username.hasSameBytes(
-      of: names.commonName)
-    let renewalGrant =
-      isRenewal ? Self.authorizingBindingAndRole(of: "selfnodeclient", to: stored, in: view) : nil
-    guard
-      let grant = renewalGrant
-        ?? Self.authorizingBindingAndRole(of: "nodeclient", to: stored, in: view)
-    else {
+    let requester = CertificatesV1.CertificateSigningRequest(stored).spec
+    let isRenewal = requester.username.hasSameBytes(of: names.commonName)
+    let renewalGrant = isRenewal ? requester.bindingAndRole(for: "selfnodeclient", in: view) : nil
+    guard let grant = renewalGrant ?? requester.bindingAndRole(for: "nodeclient", in: view) else {
       return .nothing
     }
     let name = names.commonName.removingPrefix("system:node:") ?? ""
@@ -54,7 +51,7 @@ public struct NodeCertificateApprover: Reconciler {
       let denied = SigningRequest.Decision.denied.addingCondition(
         to: stored, reason: "NodeExists",
         message: "The Node \(name) already exists. Delete it first, or use another name.")
-      return ReconcilePlan([Step([.updateSubresource(from: stored, to: denied, .approval)])])
+      return .writing(.updateSubresource(from: stored, to: denied, .approval))
     }
     let clientKind = renewalGrant == nil ? "kubelet" : "self kubelet"
     let approved = SigningRequest.Decision.approved.addingCondition(
@@ -62,27 +59,26 @@ public struct NodeCertificateApprover: Reconciler {
       message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
     // The view may still contain a permission that has been revoked.
     let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
-    return ReconcilePlan([
-      Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)
-    ])
+    return .writing(.updateSubresource(from: stored, to: approved, .approval), guards: guards)
   }
 
   private static func awaitsApproval(_ request: SigningRequest) -> Bool {
     request.signer == .nodeClient && request.isPending && request[.approved] == nil
   }
 
+}
+
+extension CertificatesV1.CertificateSigningRequestSpec {
   /// Finds a binding and its role that let the requester create the subresource.
-  private static func authorizingBindingAndRole(
-    of subresource: String, to request: StoredObject, in view: ClusterView
-  ) -> [StoredObject]? {
+  fileprivate func bindingAndRole(for subresource: String, in view: ClusterView) -> [StoredObject]?
+  {
     let kind = Kind.certificateSigningRequest
     let attributes = AccessAttributes(
       verb: "create",
       .resource(.init(group: kind.group, plural: kind.plural, subresource: subresource)))
-    let requester = CertificatesV1.CertificateSigningRequest(request).spec
     for binding in view.objects(.clusterRoleBinding) {
       let fields = RBACV1.ClusterRoleBinding(binding)
-      guard fields.subjects.contains(where: requester.isRequesterMatched(by:)),
+      guard fields.subjects.contains(where: isRequesterMatched(by:)),
         let role = view[ObjectKey(.clusterRole, name: fields.roleRef.name)],
         PolicyRule.rules(of: role.json).contains(where: { $0.allows(attributes) })
       else { continue }
@@ -90,10 +86,8 @@ public struct NodeCertificateApprover: Reconciler {
     }
     return nil
   }
-}
 
-extension CertificatesV1.CertificateSigningRequestSpec {
-  fileprivate func isRequesterMatched(by subject: RBACV1.Subject) -> Bool {
+  private func isRequesterMatched(by subject: RBACV1.Subject) -> Bool {
     guard !subject.name.isEmpty, !username.isEmpty else { return false }
     switch subject.kind {
     case "User": return username.hasSameBytes(of: subject.name)

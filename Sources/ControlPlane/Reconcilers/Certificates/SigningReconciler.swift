@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// failed.
 public struct SigningReconciler: Reconciler {
   public let name = "csrsigning"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.certificateSigningRequest), .objects(.node), .objects(.service),
   ]
@@ -32,7 +31,9 @@ public struct SigningReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
   {
-    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
+    guard let stored = view.activeObject(.certificateSigningRequest, at: key) else {
+      return .nothing
+    }
     let request = SigningRequest(stored.json)
     guard request.isPending, Self.isApproved(request, context), let signer = request.signer,
       let sign = signers.sign[signer]
@@ -49,7 +50,7 @@ public struct SigningReconciler: Reconciler {
       updated.json = SigningRequest.Decision.failed.addingCondition(
         to: stored, reason: "SignerValidationFailure", message: failure.message)
     }
-    return ReconcilePlan([Step([.updateStatus(from: stored, to: updated.json)])])
+    return .writing(.updateStatus(from: stored, to: updated.json))
   }
 
   private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {
@@ -69,8 +70,7 @@ public struct SigningReconciler: Reconciler {
       SignerPolicy.violation(of: signer, to: names, usages: request.usages)
       ?? (signer == .nodeServing ? SignerPolicy.violation(forServing: names, in: view) : nil)
     if let violation { return .failure(.init(violation)) }
-    let spec = request.spec
-    let requested = spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
+    let requested = request.spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
     let length = min(requested ?? signers.validityMax, signers.validityMax)
     let start = now.milliseconds - Self.backdating.milliseconds
     let end = (length < Self.shortValidity ? now.milliseconds : start) + length.milliseconds

@@ -19,13 +19,5 @@ extension SigningRequest {
     return [.object(key)]
   }
 
-  /// Returns the request for a key, unless it is being deleted.
-  static func storedRequest(at key: WorkKey, in view: ClusterView) -> StoredObject? {
-    guard case .key(.object(let key)) = key, key.kind == .certificateSigningRequest,
-      let stored = view[key], !stored.meta.isBeingDeleted
-    else { return nil }
-    return stored
-  }
-
   var isPending: Bool { certificate.isEmpty && self[.denied] == nil && self[.failed] == nil }
 }

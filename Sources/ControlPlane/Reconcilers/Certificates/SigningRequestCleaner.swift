@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// has been pending for a day.
 public struct SigningRequestCleaner: Reconciler {
   public let name = "csrcleaner"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.certificateSigningRequest)]
 
   private static let completedLifetime = Duration.seconds(3600)
@@ -25,7 +24,9 @@ public struct SigningRequestCleaner: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
   {
-    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
+    guard let stored = view.activeObject(.certificateSigningRequest, at: key) else {
+      return .nothing
+    }
     let request = SigningRequest(stored.json)
     let decisions = SigningRequest.Decision.allCases.compactMap {
       request[$0]?.lastUpdateTime
@@ -35,6 +36,6 @@ public struct SigningRequestCleaner: Reconciler {
     let remaining = (request.isPending ? Self.pendingLifetime : Self.completedLifetime) - age
     return remaining > .zero
       ? ReconcilePlan(requeueAfter: remaining)
-      : ReconcilePlan([Step([.delete(stored, DeleteOptions())])])
+      : ReconcilePlan.writing(.delete(stored))
   }
 }

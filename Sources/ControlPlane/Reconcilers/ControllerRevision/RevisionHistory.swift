@@ -69,7 +69,7 @@ struct RevisionHistory {
       !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted
     }
     return unused.dropLast(Int(limit)).map {
-      Step([.delete($0.object, DeleteOptions())], guards: [.unchanged(set)])
+      Step([.delete($0.object)], guards: [.unchanged(set)])
     }
   }
 }

@@ -45,7 +45,7 @@ extension RevisionedSetController {
     -> ReconcilePlan
   {
     if owner.meta.isBeingDeleted {
-      let pods = ControllerRefManager.controlledObjects(.pod, by: owner, in: view)
+      let pods = view.controlledObjects(.pod, by: owner)
       let status = status(ofTerminating: owner, pods: pods, now: context.now)
       return status.map { ReconcilePlan(statusSteps($0, of: owner)) } ?? .nothing
     }
@@ -116,7 +116,6 @@ extension RevisionedSetController {
     var changed = AnyKind.Workload(set)
     changed.status = AnyKind.Status(status)
     changed.status.observedGeneration = set.meta.generation
-    return set.isEquivalent(to: changed.json)
-      ? [] : [Step([.updateStatus(from: set, to: changed.json)])]
+    return Step.statusUpdate(of: set, to: changed.json).map { [$0] } ?? []
   }
 }

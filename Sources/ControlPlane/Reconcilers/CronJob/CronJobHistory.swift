@@ -23,7 +23,7 @@ struct CronJobHistory {
 
   init(of cronJob: StoredObject, in view: ClusterView) {
     self.cronJob = cronJob
-    jobs = ControllerRefManager.controlledObjects(.job, by: cronJob, in: view)
+    jobs = view.controlledObjects(.job, by: cronJob)
     let unfinished = jobs.filter { JobCompletion($0) == nil }
     active = unfinished.filter { $0.meta.annotations[Self.scheduledTimeAnnotation] != nil }
     manual = unfinished.filter { $0.meta.annotations[Self.scheduledTimeAnnotation] == nil }
@@ -31,9 +31,9 @@ struct CronJobHistory {
 
   var warnings: [PlannedEvent] {
     manual.prefix(Self.warningsMax).map {
-      PlannedEvent(
-        regarding: cronJob, type: .warning, reason: "UnexpectedJob",
-        message: "Saw a job that the controller did not create or forgot: \($0.meta.name)")
+      PlannedEvent.warning(
+        cronJob, "UnexpectedJob",
+        "Saw a job that the controller did not create or forgot: \($0.meta.name)")
     }
   }
 
@@ -72,8 +72,7 @@ struct CronJobHistory {
   func deleteStep(_ job: StoredObject) -> Step {
     Step(
       [.delete(job, DeleteOptions(propagation: .background))], guards: [.unchanged(cronJob)],
-      event: PlannedEvent(
-        regarding: cronJob, reason: "SuccessfulDelete", message: "Deleted job \(job.meta.name)"))
+      event: .normal(cronJob, "SuccessfulDelete", "Deleted job \(job.meta.name)"))
   }
 
   private func finishedJobs(_ result: JobCompletion.Result) -> [StoredObject] {
@@ -82,15 +81,12 @@ struct CronJobHistory {
 
   private func event(forInactive reference: CoreV1.ObjectReference) -> PlannedEvent {
     let name = reference.name
-    guard let job = jobs.first(where: { $0.meta.uid == reference.uid }),
-      let end = JobCompletion(job)
+    guard let end = jobs.first(where: { $0.meta.uid == reference.uid }).flatMap(JobCompletion.init)
     else {
-      return PlannedEvent(
-        regarding: cronJob, reason: "MissingJob", message: "Active job went missing: \(name)")
+      return .normal(cronJob, "MissingJob", "Active job went missing: \(name)")
     }
-    return PlannedEvent(
-      regarding: cronJob, reason: "SawCompletedJob",
-      message: "Saw completed job: \(name), condition: \(end.result.rawValue)")
+    return .normal(
+      cronJob, "SawCompletedJob", "Saw completed job: \(name), condition: \(end.result.rawValue)")
   }
 
   private static func reference(to job: StoredObject) -> CoreV1.ObjectReference {

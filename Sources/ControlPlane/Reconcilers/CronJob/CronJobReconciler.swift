@@ -106,7 +106,7 @@ public struct CronJobReconciler: WorkloadController {
       if context.plantedBug.is(.concurrentRun) { break }
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
-      let event = PlannedEvent(regarding: cronJob, reason: "JobAlreadyActive", message: message)
+      let event = PlannedEvent.normal(cronJob, "JobAlreadyActive", message)
       return ReconcilePlan.recording([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.deleteStep)
@@ -115,14 +115,13 @@ public struct CronJobReconciler: WorkloadController {
     default: break
     }
     let job = makeJob(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
-    let event = PlannedEvent(
-      regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
+    let event = PlannedEvent.normal(cronJob, "SuccessfulCreate", "Created job \(name)")
     steps.append(
       Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: event))
     if timetable.hasMissedMany {
-      let warning = PlannedEvent(
-        regarding: cronJob, type: .warning, reason: "TooManyMissedTimes",
-        message: "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or "
+      let warning = PlannedEvent.warning(
+        cronJob, "TooManyMissedTimes",
+        "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or "
           + "check clock skew")
       steps.append(Step([], event: warning))
     }

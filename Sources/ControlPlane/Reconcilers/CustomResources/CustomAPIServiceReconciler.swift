@@ -41,18 +41,19 @@ public struct CustomAPIServiceReconciler: Reconciler {
     switch (view[key], serving) {
     case (nil, let serving?):
       let intent = WriteIntent.create(.apiService, Self.makeAPIService(version, of: group))
-      return ReconcilePlan([Step([intent], guards: [.unchanged(serving.definition.object)])])
+      return .writing(intent, guards: [.unchanged(serving.definition.object)])
     case (let old?, nil) where old.meta.labels[APIServiceReconciler.label] == "true":
       return old.meta.isBeingDeleted
-        ? .nothing : ReconcilePlan([Step([.delete(old, DeleteOptions())])])
+        ? .nothing : ReconcilePlan.writing(.delete(old))
     case (nil, nil), (_?, _): return .nothing
     }
   }
 
   private static func makeAPIService(_ version: String, of group: String) -> JSONObject {
-    let labels = JSONObject([.init(name: APIServiceReconciler.label, value: "true")])
     let service: JSONValue = [
-      "metadata": ["name": .string("\(version).\(group)"), "labels": .object(labels)],
+      "metadata": [
+        "name": .string("\(version).\(group)"), "labels": [APIServiceReconciler.label: "true"],
+      ],
       "spec": [
         "group": .string(group), "version": .string(version), "groupPriorityMinimum": 1000,
         "versionPriority": 100,

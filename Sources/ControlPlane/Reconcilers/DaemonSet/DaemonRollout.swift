@@ -132,11 +132,8 @@ struct DaemonRollout {
     let outdated = outdated.filter { $0.site.eligibility == .eligible }
     let urgent = outdated.filter { !$0.pod.isAvailable }
     let surging = urgent.count + podsByNode.nodes.count { $0.pods.count > 1 && $0.active.count > 1 }
-    for (site, _) in urgent
-      + outdated.filter(\.pod.isAvailable).prefix(max(0, maxSurge - surging))
-    {
-      createPod(on: site)
-    }
+    let withinBudget = outdated.filter(\.pod.isAvailable).prefix(max(0, maxSurge - surging))
+    for (site, _) in urgent + withinBudget { createPod(on: site) }
   }
 
   // MARK: - Steps
@@ -168,12 +165,10 @@ struct DaemonRollout {
     var step = control.deleteStep(pod.object)
     step.event =
       pod.object.pod?.phase == .failed
-      ? PlannedEvent(
-        regarding: set.object, type: .warning, reason: "FailedDaemonPod",
-        message: "Found failed \(description), will try to kill it")
-      : PlannedEvent(
-        regarding: set.object, reason: "SucceededDaemonPod",
-        message: "Found succeeded \(description), will try to delete it")
+      ? PlannedEvent.warning(
+        set.object, "FailedDaemonPod", "Found failed \(description), will try to kill it")
+      : PlannedEvent.normal(
+        set.object, "SucceededDaemonPod", "Found succeeded \(description), will try to delete it")
     decision.steps.append(step)
   }
 }

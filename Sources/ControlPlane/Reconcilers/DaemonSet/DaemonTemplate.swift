@@ -65,15 +65,11 @@ struct DaemonTemplate {
     var labels = [ControllerRevision.podLabel: revision.label]
     labels["pod-template-generation"] =
       set.meta.annotations["deprecated.daemonset.template.generation"]
-    let field = CoreV1.NodeSelectorRequirement {
-      ($0.key, $0.operator, $0.values) = ("metadata.name", "In", [node])
-    }
-    let term = CoreV1.NodeSelectorTerm { $0.matchFields = [field] }
     var pod = template.makePod(named: name, of: set, labels: labels, annotations: annotations)
     var affinity = pod.spec.affinity ?? .empty
     var nodeAffinity = affinity.nodeAffinity ?? .empty
     nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution = CoreV1.NodeSelector {
-      $0.nodeSelectorTerms = [term]
+      $0.nodeSelectorTerms = [.init(nodeName: node)]
     }
     affinity.nodeAffinity = nodeAffinity
     pod.spec.affinity = affinity

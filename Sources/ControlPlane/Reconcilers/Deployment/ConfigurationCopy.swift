@@ -18,7 +18,7 @@ struct ConfigurationCopy {
   static func ownedCopies(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy]
   {
     let copies = ConfigurationPins.kinds.flatMap { kind in
-      ControllerRefManager.controlledObjects(kind, by: deployment, in: view).compactMap {
+      view.controlledObjects(kind, by: deployment).compactMap {
         object -> Self? in
         let annotations = object.meta.annotations
         guard !object.meta.isBeingDeleted, let name = annotations[sourceAnnotation],

@@ -39,7 +39,7 @@ public struct DeploymentReconciler: WorkloadController {
           .contains(.init(kind: key.kind, name: key.name))
     }
     return readers
-      + [ControllerRefManager.controller(of: object, kind, in: view)].compactMap(\.self)
+      + [view.controller(of: object, kind)].compactMap(\.self)
   }
 
   /// Returns the Deployments to reconcile when a pod becomes ready or unready, or terminates.
@@ -49,11 +49,8 @@ public struct DeploymentReconciler: WorkloadController {
     guard let pod = new ?? old, let controller = pod.meta.controller,
       controller.kind == Kind.replicaSet.name, Self.podState(old) != Self.podState(new)
     else { return [] }
-    if let set = ControllerRefManager.controller(of: pod, .replicaSet, in: view) {
-      guard let deployment = ControllerRefManager.controller(of: set, .deployment, in: view) else {
-        return []
-      }
-      return [deployment]
+    if let set = view.controller(of: pod, .replicaSet) {
+      return view.controller(of: set, .deployment).map { [$0] } ?? []
     }
     // A pod whose ReplicaSet is deleted counts against the limit until it is deleted too.
     return view.object(uid: controller.uid) == nil ? owners(selecting: pod, in: view) : []
@@ -79,8 +76,8 @@ public struct DeploymentReconciler: WorkloadController {
       DeploymentRollout(deployment, objectKey, spec, sets: sets, in: view, now: context.now)
     }
     if deployment.meta.isBeingDeleted {
-      let owned = ControllerRefManager.controlledObjects(.replicaSet, by: deployment, in: view)
-      return ReconcilePlan([makeRollout(owned).statusUpdate(.counts).step].compactMap { $0 })
+      let owned = view.controlledObjects(.replicaSet, by: deployment)
+      return ReconcilePlan(makeRollout(owned).statusUpdate(.counts).step)
     }
     let claimed = ControllerRefManager(
       .replicaSet, by: deployment, matching: spec.selector, in: view)
@@ -96,7 +93,7 @@ public struct DeploymentReconciler: WorkloadController {
     guard let deployment = owner(at: key, in: view), !deployment.meta.isBeingDeleted,
       let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
     else { return .nothing }
-    let owned = ControllerRefManager.controlledObjects(.replicaSet, by: deployment, in: view)
+    let owned = view.controlledObjects(.replicaSet, by: deployment)
     let rollout = DeploymentRollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
@@ -108,8 +105,7 @@ public struct DeploymentReconciler: WorkloadController {
     guard rollout.newSetIndex == nil, case .forbidden(.replicaSet, let name, _) = rejection,
       let condition = rollout.creationFailureCondition(of: name, rejection)
     else { return .nothing }
-    return ReconcilePlan(
-      [rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
+    return ReconcilePlan(rollout.statusUpdate(.counts, condition: condition).step)
   }
 
   /// Plans the writes for the rollout options. They may change the template, so they precede the
@@ -143,8 +139,7 @@ public struct DeploymentReconciler: WorkloadController {
         : planWithStatusUpdate(rollout, rollout.replicaOverrideSteps(), .replicaOverride)
     }
     if let condition = rollout.pauseCondition {
-      return ReconcilePlan(
-        [rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
+      return ReconcilePlan(rollout.statusUpdate(.counts, condition: condition).step)
     }
     if rollout.spec.isPaused {
       return planWithStatusUpdate(rollout, rollout.scalingSteps() + rollout.cleanupSteps(), .counts)
@@ -174,8 +169,7 @@ public struct DeploymentReconciler: WorkloadController {
       )
       return rollout.makePlan([step], report)
     case .collision:
-      let report = rollout.statusUpdate(.rollout, collisions: collisions + 1)
-      return ReconcilePlan([report.step].compactMap { $0 })
+      return ReconcilePlan(rollout.statusUpdate(.rollout, collisions: collisions + 1).step)
     }
   }
 

@@ -17,7 +17,7 @@ extension DeploymentRollout {
     // Limit the wait, so that a healthy canary finishes before the progress deadline.
     let seconds = min(spec.options.canarySeconds, (spec.progressDeadlineSeconds ?? .max) / 2)
     let pods =
-      newSet.map { ControllerRefManager.controlledObjects(.pod, by: $0.object, in: view) } ?? []
+      newSet.map { view.controlledObjects(.pod, by: $0.object) } ?? []
     let counts = PodCounts(of: pods, minReadySeconds: max(seconds, spec.minReadySeconds), now: now)
     return counts.available > 0 ? nil : CanaryState(remaining: counts.nextAvailable)
   }

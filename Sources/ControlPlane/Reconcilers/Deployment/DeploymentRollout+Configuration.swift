@@ -51,7 +51,7 @@ extension DeploymentRollout {
   func nextConfigurationStep(_ random: inout PRNG) -> Step? {
     // Unused copies are deleted first, because a quota may not allow another copy.
     if let copy = unusedCopy {
-      return Step([.delete(copy.object, DeleteOptions())], guards: [.unchanged(deployment)])
+      return Step([.delete(copy.object)], guards: [.unchanged(deployment)])
     }
     for source in sources {
       if let step = sourceChangeStep(of: source, &random) { return step }
@@ -85,9 +85,9 @@ extension DeploymentRollout {
     guard pins.copies.updateValue(name, forKey: source) != name else {
       return Step([intent], guards: [.unchanged(original), .unchanged(deployment)])
     }
-    let event = PlannedEvent(
-      regarding: deployment, reason: "SourceChanged",
-      message: "Rolling out pods that use \(name), an immutable copy of \(source)")
+    let event = PlannedEvent.normal(
+      deployment, "SourceChanged",
+      "Rolling out pods that use \(name), an immutable copy of \(source)")
     return Step([intent, updateIntent(pins)], guards: [.unchanged(original)], event: event)
   }
 

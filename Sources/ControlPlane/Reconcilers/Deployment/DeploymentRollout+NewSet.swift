@@ -20,15 +20,11 @@ extension DeploymentRollout {
     // If the available capacity is unknown, the set starts empty and is scaled up later.
     let replicas =
       usesReplicaOverride ? 0 : min(newSetReplicasMax, maxAllowedReplicas(for: nil) ?? 0)
-    var event: PlannedEvent?
-    if replicas > 0 {
-      event = PlannedEvent(
-        regarding: deployment, reason: "ScalingReplicaSet",
-        message: "Scaled up replica set \(setKey.name) from 0 to \(replicas)")
-    }
+    let message = "Scaled up replica set \(setKey.name) from 0 to \(replicas)"
     let step = Step(
       [.create(.replicaSet, makeReplicaSet(setKey, hash: hash, replicas: replicas))],
-      guards: [.unchanged(deployment)], event: event)
+      guards: [.unchanged(deployment)],
+      event: replicas > 0 ? .normal(deployment, "ScalingReplicaSet", message) : nil)
     return .create(step, setKey)
   }
 
@@ -111,6 +107,6 @@ extension DeploymentRollout {
     }
     return old.prefix(max(0, old.count - Int(limit)))
       .filter { $0.status.replicas == 0 && $0.replicas == 0 && $0.isObserved }
-      .map { Step([.delete($0.object, DeleteOptions())], guards: [.unchanged(deployment)]) }
+      .map { Step([.delete($0.object)], guards: [.unchanged(deployment)]) }
   }
 }

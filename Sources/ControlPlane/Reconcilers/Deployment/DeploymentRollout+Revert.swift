@@ -49,9 +49,9 @@ extension DeploymentRollout {
     updated.spec.template.metadata.labels[TemplateHash.label] = nil
     let cause = DeploymentAnnotation.changeCause
     updated.metadata.annotations[cause] = set.object.meta.annotations[cause]
-    let event = PlannedEvent(
-      regarding: deployment, type: .warning, reason: "RolloutReverted",
-      message: "\(subject) has timed out progressing: rolled back to revision \(set.revision)")
+    let event = PlannedEvent.warning(
+      deployment, "RolloutReverted",
+      "\(subject) has timed out progressing: rolled back to revision \(set.revision)")
     return Step(
       [.update(from: deployment, to: updated.json), fallbackAnnotationIntent(set, false)],
       event: event)

@@ -166,7 +166,7 @@ extension DeploymentRollout {
 
   /// Returns guards that the set's unready pods are still unready, because the view may be stale.
   private func unreadyPodGuards(of set: OwnedReplicaSet) -> [Guard] {
-    let unready = ControllerRefManager.controlledObjects(.pod, by: set.object, in: view).filter {
+    let unready = view.controlledObjects(.pod, by: set.object).filter {
       $0.isActivePod && $0.pod?.isReady == false
     }
     return unready.count <= Self.guardsMax ? unready.map { .unchanged($0) } : []

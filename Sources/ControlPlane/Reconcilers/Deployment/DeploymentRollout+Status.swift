@@ -110,14 +110,11 @@ extension DeploymentRollout {
     let counts = counts
     var conditions = status.conditions
     if let condition { conditions.update(condition, at: now) }
-    conditions.update(
+    let (availability, reason, message) =
       counts.available >= spec.availableMin
-        ? .init(
-          "Available", "True", "MinimumReplicasAvailable",
-          "Deployment has minimum availability.")
-        : .init(
-          "Available", "False", "MinimumReplicasUnavailable",
-          "Deployment does not have minimum availability."), at: now)
+      ? ("True", "MinimumReplicasAvailable", "Deployment has minimum availability.")
+      : ("False", "MinimumReplicasUnavailable", "Deployment does not have minimum availability.")
+    conditions.update(.init("Available", availability, reason, message), at: now)
     var requeueAfter: Duration?
     if scope == .rollout {
       updateProgressingCondition(counts, in: &conditions)
@@ -135,10 +132,7 @@ extension DeploymentRollout {
     if let revision {
       updated.metadata.annotations[DeploymentAnnotation.revision] = String(revision)
     }
-    let json = updated.json
-    let step =
-      deployment.isEquivalent(to: json) ? nil : Step([.updateStatus(from: deployment, to: json)])
-    return (step, requeueAfter)
+    return (.statusUpdate(of: deployment, to: updated.json), requeueAfter)
   }
 
   private func makeStatus(_ counts: ReplicaCounts, _ conditions: [Condition], _ collisions: Int64?)
@@ -172,22 +166,18 @@ extension DeploymentRollout {
     // A crashing canary becomes ready repeatedly, which must not extend the deadline.
     let hasMoreReadyPods =
       (counts.ready > last.ready || counts.available > last.available) && canary == nil
-    if isComplete {
+    func update(_ status: String, _ reason: String, _ text: String, force: Bool = false) {
       conditions.update(
-        .init(
-          Self.progressing, "True", "NewReplicaSetAvailable",
-          "\(subject) has successfully progressed."), at: now)
+        .init(Self.progressing, status, reason, "\(subject) \(text)"), force: force, at: now)
+    }
+    if isComplete {
+      update("True", "NewReplicaSetAvailable", "has successfully progressed.")
     } else if counts.updated > last.updated
       || counts.replicas - counts.updated < last.replicas - last.updated || hasMoreReadyPods
     {
-      conditions.update(
-        .init(Self.progressing, "True", "ReplicaSetUpdated", "\(subject) is progressing."),
-        force: true, at: now)
+      update("True", "ReplicaSetUpdated", "is progressing.", force: true)
     } else if let current, isPastDeadline(current, deadline) {
-      conditions.update(
-        .init(
-          Self.progressing, "False", "ProgressDeadlineExceeded",
-          "\(subject) has timed out progressing."), at: now)
+      update("False", "ProgressDeadlineExceeded", "has timed out progressing.")
     }
   }
 

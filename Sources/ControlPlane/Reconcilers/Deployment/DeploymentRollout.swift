@@ -40,10 +40,7 @@ struct DeploymentRollout {
   var oldSets: [OwnedReplicaSet] { sets.indices.filter { $0 != newSetIndex }.map { sets[$0] } }
 
   /// The revision number for the newest template: higher than those of all other sets.
-  var nextRevision: Int64 {
-    let highest = oldSets.map(\.revision).max() ?? 0
-    return highest == .max ? highest : highest + 1
-  }
+  var nextRevision: Int64 { saturatingSum(oldSets.map(\.revision).max() ?? 0, 1) }
 
   // MARK: - Existing pods
 
@@ -59,7 +56,7 @@ struct DeploymentRollout {
       // No more pods are created for a ReplicaSet that is being deleted, so a synced view contains
       // all of its pods.
       guard view.syncedRevision >= set.object.modRevision else { return counted }
-      let pods = ControllerRefManager.controlledObjects(.pod, by: set.object, in: view)
+      let pods = view.controlledObjects(.pod, by: set.object)
       return Int64(pods.count(where: \.isActivePod))
     }
     return set.isObserved ? counted : nil
@@ -101,7 +98,7 @@ struct DeploymentRollout {
   /// scaled down and up again.
   func podCountBounds(_ set: OwnedReplicaSet) -> PodCountBounds {
     let counts = PodCounts(
-      of: ControllerRefManager.controlledObjects(.pod, by: set.object, in: view),
+      of: view.controlledObjects(.pod, by: set.object),
       minReadySeconds: set.minReadySeconds,
       now: now)
     guard set.isObserved else { return PodCountBounds(available: 0, ready: set.replicas) }
@@ -127,7 +124,7 @@ struct DeploymentRollout {
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
-        || ControllerRefManager.controlledObjects(.pod, by: set.object, in: view).contains {
+        || view.controlledObjects(.pod, by: set.object).contains {
           $0.pod?.isTerminal == false
         }
     }
@@ -151,7 +148,7 @@ struct DeploymentRollout {
     return Step(
       [.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)] + guards,
       event: hasSize
-        ? nil : PlannedEvent(regarding: deployment, reason: "ScalingReplicaSet", message: message))
+        ? nil : PlannedEvent.normal(deployment, "ScalingReplicaSet", message))
   }
 
   var sizeAnnotations: [(name: String, value: String)] {

@@ -63,9 +63,7 @@ struct OwnedReplicaSet {
     guard let text, let number = Int64(text), number >= 0 else { return nil }
     return number
   }
-}
 
-extension OwnedReplicaSet {
   static func isOlder(_ left: OwnedReplicaSet, _ right: OwnedReplicaSet) -> Bool {
     let (leftTime, rightTime) = (left.object.meta.creationTime, right.object.meta.creationTime)
     if leftTime == rightTime { return left.name < right.name }

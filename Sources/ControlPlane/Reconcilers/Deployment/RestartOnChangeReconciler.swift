@@ -12,7 +12,6 @@ import Registry
 /// the annotation is also written to the pod template, which triggers a rollout.
 public struct RestartOnChangeReconciler: Reconciler {
   public let name = "restart-on-change"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.configMap), .objects(.deployment), .objects(.secret),
   ]
@@ -57,14 +56,11 @@ public struct RestartOnChangeReconciler: Reconciler {
 
     var updated = AppsV1.Deployment(deployment)
     updated.metadata.annotations[Self.digestsAnnotation] = digests
-    if changed.isEmpty {
-      return ReconcilePlan([Step([.update(from: deployment, to: updated.json)])])
-    }
+    if changed.isEmpty { return .writing(.update(from: deployment, to: updated.json)) }
     updated.spec.template.metadata.annotations[Self.digestsAnnotation] = digests
-    let event = PlannedEvent(
-      regarding: deployment, reason: "SourceChanged",
-      message: "Restarting pods: \(changed.joined(separator: ", ")) changed")
-    return ReconcilePlan([Step([.update(from: deployment, to: updated.json)], event: event)])
+    let event = PlannedEvent.normal(
+      deployment, "SourceChanged", "Restarting pods: \(changed.joined(separator: ", ")) changed")
+    return .writing(.update(from: deployment, to: updated.json), event: event)
   }
 
   /// Returns the watched sources. Empty unless restarts are enabled and rollout-on-change is not.

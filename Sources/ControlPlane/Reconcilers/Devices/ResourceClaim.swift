@@ -51,12 +51,6 @@ struct ResourceClaim {
     return consumers.count < Self.consumersMax ? nil : "is used by \(Self.consumersMax) other pods"
   }
 
-  var addFinalizerIntent: WriteIntent {
-    var updated = view
-    updated.metadata.finalizers.append(Self.finalizer)
-    return .update(from: object, to: updated.json)
-  }
-
   /// Returns the write that reserves the claim for a pod, and allocates it if it has no devices
   /// yet.
   func reserveIntent(for pod: StoredObject, allocating result: ResourceV1.AllocationResult? = nil)

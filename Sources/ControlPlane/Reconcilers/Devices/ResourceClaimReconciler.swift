@@ -11,7 +11,6 @@ public import ReconcilerKit
 public struct ResourceClaimReconciler: Reconciler {
   public let name = "resource-claim"
   public let eventSource = "resource_claim"
-  public let electsLeader = true
   public let collections: [KeyCollection] = .collections([
     .event, .pod, .resourceClaim, .resourceClaimTemplate,
   ])
@@ -77,15 +76,13 @@ public struct ResourceClaimReconciler: Reconciler {
         guard !info.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
           claim.unusableReason(to: pod, as: entry) == nil
         else { continue }
-        return ReconcilePlan([Step([claim.reserveIntent(for: pod)], guards: [.exists(pod)])])
+        return .writing(claim.reserveIntent(for: pod), guards: [.exists(pod)])
       }
       guard let name = entry.template, key.map({ view.isUnreadable(.object($0)) }) != true else {
         continue
       }
-      guard
-        let template = PodConfigSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace)
-          .flatMap({ view[$0] })
-      else {
+      let templateKey = PodConfigSources.key(.resourceClaimTemplate, name, in: pod.meta.namespace)
+      guard let template = templateKey.flatMap({ view[$0] }) else {
         return planFailureEvent(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
       }
       let claim = ObjectNames.generateName("\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
@@ -124,25 +121,24 @@ public struct ResourceClaimReconciler: Reconciler {
         !view.isUnreadable(.object(key)),
         view[key].map({ $0.meta.uid != consumer.uid || willNeverRunAgain($0) }) ?? true
       else { continue }
-      return ReconcilePlan([
-        Step([claim.releaseIntent(by: consumer.uid)], guards: [.unchangedOrAbsent(key, in: view)])
-      ])
+      return .writing(
+        claim.releaseIntent(by: consumer.uid), guards: [.unchangedOrAbsent(key, in: view)])
     }
     guard consumers.isEmpty else { return .nothing }
     if claim.isProtected {
       if claim.allocation != nil {
-        return meta.isBeingDeleted ? ReconcilePlan([Step([claim.releaseIntent(by: "")])]) : .nothing
+        return meta.isBeingDeleted ? ReconcilePlan.writing(claim.releaseIntent(by: "")) : .nothing
       }
       // The scheduler adds the finalizer before it allocates devices, so keep it while a pod may
       // still need the claim.
       let users = object.objectKey.map { view.members(of: .users(ofClaim: $0)) } ?? []
       guard meta.isBeingDeleted || users.allSatisfy(willNeverRunAgain) else { return .nothing }
-      return ReconcilePlan([Step([.removingFinalizer(object, named: ResourceClaim.finalizer)])])
+      return .writing(.removingFinalizer(object, named: ResourceClaim.finalizer))
     }
     guard !meta.isBeingDeleted, let owner = meta.controller.flatMap({ view.object(uid: $0.uid) }),
       owner.pod != nil, willNeverRunAgain(owner)
     else { return .nothing }
-    return ReconcilePlan([Step([.delete(object, DeleteOptions())])])
+    return .writing(.delete(object))
   }
 
   private static func willNeverRunAgain(_ pod: StoredObject) -> Bool {

@@ -120,9 +120,8 @@ struct DesiredPod {
   /// Returns the Pod Security level that the pod's namespace enforces. The node must check it too,
   /// because admission cannot know whether the node runs every pod as a host process.
   private mutating func podSecurityLevel() -> JSONValue? {
-    readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel(
-      in: view
-    ).map(JSONValue.string)
+    let namespace = readAndGuardObject(ObjectKey(.namespace, name: pod.meta.namespace))
+    return namespace?.enforcedPodSecurityLevel(in: view).map(JSONValue.string)
   }
 
   /// Reads an object, and adds a guard that it is unchanged, or still absent, in the store.
@@ -199,10 +198,8 @@ struct DesiredPod {
     }
     let meta = claim.object.meta
     guard let allocation = claim.allocation, claim.isReserved(for: pod) else {
-      return [
-        "problem": .string(
-          "resourceclaim \"\(meta.name)\" is not allocated; only the scheduler allocates devices")
-      ]
+      let text = "is not allocated; only the scheduler allocates devices"
+      return ["problem": .string("resourceclaim \"\(meta.name)\" \(text)")]
     }
     return [
       "name": .string(meta.name), "uid": .string(meta.uid),

@@ -52,8 +52,8 @@ struct NodeReadGrants {
     // preserved.
     let isUpToDate = Self.isPublic(source) ? pods.isEmpty == (existing == nil) : pods == before
     if isUpToDate { return .nothing }
-    if pods.isEmpty, let existing { return ReconcilePlan([Step([.remove(existing)])]) }
-    return ReconcilePlan([Step([grantIntent(source, to: pods)])])
+    if pods.isEmpty, let existing { return .writing(.remove(existing)) }
+    return .writing(grantIntent(source, to: pods))
   }
 
   /// A pod with too many sources gets no grants. Its node rejects it and reports the limit.

@@ -47,11 +47,7 @@ public struct PodDispatcher: Reconciler {
         !DesiredPod.expandsServiceLinks(new)
       else { break }
       keys = view.pods(onNode: node).compactMap(Self.desiredPodKey)
-    case .actualPod, .heartbeat, .candidate, .policy, .balancer, .allocation,
-      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
-      .actualVolume, .record,
-      .drain:
-      break
+    default: break
     }
     return keys.map(WorkKey.key)
   }
@@ -136,9 +132,7 @@ public struct PodDispatcher: Reconciler {
         return .waiting(for: existing.modRevision)
       }
     }
-    return ReconcilePlan([
-      Step([.remove(existing)], guards: Self.podAbsenceGuards(of: existing, in: view))
-    ])
+    return .writing(.remove(existing), guards: Self.podAbsenceGuards(of: existing, in: view))
   }
 
   /// Returns guards that the pod is still deleted, or replaced by another with the same name,
@@ -146,8 +140,8 @@ public struct PodDispatcher: Reconciler {
   private static func podAbsenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
     let meta = existing.meta
     guard !meta.namespace.isEmpty, !meta.name.isEmpty else { return [] }
-    let key = ObjectKey(.pod, namespace: meta.namespace, name: meta.name)
-    guard let other = view[key] else { return [.absent(.object(key))] }
-    return [.unchanged(other)]
+    return [
+      .unchangedOrAbsent(ObjectKey(.pod, namespace: meta.namespace, name: meta.name), in: view)
+    ]
   }
 }

@@ -1,6 +1,7 @@
 import JSON
 import Objects
 import ReconcilerKit
+import Registry
 import Schemas
 
 /// Computes how many pods a disruption budget expects, and how many of them must stay healthy.
@@ -9,11 +10,6 @@ struct BudgetPodCounts {
   private(set) var desired: Int64 = 0
   /// Whether the budget depends on controller scales, but some of its pods have no controller.
   private(set) var hasUnmanagedPods = false
-
-  /// The kinds whose `spec.replicas` is the expected number of pods.
-  static let scalableKinds: [Kind] = [
-    .deployment, .replicaSet, .replicationController, .statefulSet,
-  ]
 
   struct UnknownScaleError: Error {
     let message: String
@@ -65,10 +61,9 @@ struct BudgetPodCounts {
   ) throws(UnknownScaleError) -> StoredObject? {
     guard let reference = object.meta.controller else { return nil }
     let kind = view.types.storedKind(apiVersion: reference.apiVersion, name: reference.kind)
-    if let kind, !scalableKinds.contains(kind), kind.custom?.version.scale == nil {
-      let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
+    if let kind, !WorkloadScale.kinds.contains(kind), kind.custom?.version.scale == nil {
       throw UnknownScaleError(
-        message: "\(resource) does not implement the scale subresource", revision: 0)
+        message: "\(kind.qualifiedPlural) does not implement the scale subresource", revision: 0)
     }
     guard let owner = view.object(uid: reference.uid), owner.objectKey?.kind == kind else {
       throw UnknownScaleError(

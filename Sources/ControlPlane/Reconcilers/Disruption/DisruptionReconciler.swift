@@ -10,7 +10,6 @@ import Schemas
 public struct DisruptionReconciler: Reconciler {
   public let name = "disruption"
   public let eventSource = "controllermanager"
-  public let electsLeader = true
   public let batchesChanges = true
   public let collections: [KeyCollection]
 
@@ -20,7 +19,7 @@ public struct DisruptionReconciler: Reconciler {
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
     collections = .collections(
-      [.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
+      [.podDisruptionBudget, .pod] + WorkloadScale.kinds + definitions)
   }
 
   // MARK: - Watched changes
@@ -45,7 +44,7 @@ public struct DisruptionReconciler: Reconciler {
         isSame && old?.meta.labels == new?.meta.labels && old?.pod?.isReady == new?.pod?.isReady
         && old?.meta.isBeingDeleted == new?.meta.isBeingDeleted
       if !isEquivalent { pods = [old, new].compactMap { $0 } }
-    } else if BudgetPodCounts.scalableKinds.contains(key.kind) || key.kind.isCustom,
+    } else if WorkloadScale.kinds.contains(key.kind) || key.kind.isCustom,
       !isSame || desiredReplicas(of: old, in: view) != desiredReplicas(of: new, in: view)
     {
       let dependents = [old, new].compactMap { $0 }.flatMap { view.dependents(of: $0.meta.uid) }
@@ -88,9 +87,9 @@ public struct DisruptionReconciler: Reconciler {
     } catch {
       guard view.syncedRevision >= error.revision else { return .waiting(for: error.revision) }
       budget.markSyncFailed(error.message, at: context.now)
-      event = PlannedEvent(
-        regarding: stored, type: .warning, reason: "CalculateExpectedPodCountFailed",
-        message: "Failed to calculate the number of expected pods: \(error.message)")
+      event = PlannedEvent.warning(
+        stored, "CalculateExpectedPodCountFailed",
+        "Failed to calculate the number of expected pods: \(error.message)")
     }
     let isChanged = budget.status != PolicyV1.PodDisruptionBudget(stored).status
     return ReconcilePlan(
@@ -142,12 +141,12 @@ public struct DisruptionReconciler: Reconciler {
     on budget: StoredObject, pods: [StoredObject], _ counts: BudgetPodCounts
   ) -> PlannedEvent? {
     if pods.isEmpty {
-      return PlannedEvent(regarding: budget, reason: "NoPods", message: "No matching pods found")
+      return .normal(budget, "NoPods", "No matching pods found")
     }
     guard counts.hasUnmanagedPods else { return nil }
-    return PlannedEvent(
-      regarding: budget, type: .warning, reason: "UnmanagedPods",
-      message: "Pods selected by this PodDisruptionBudget (selector: \(selectorText(of: budget))) "
+    return .warning(
+      budget, "UnmanagedPods",
+      "Pods selected by this PodDisruptionBudget (selector: \(selectorText(of: budget))) "
         + "were found to be unmanaged. As a result, the status of the PDB cannot be calculated "
         + "correctly, which may result in undefined behavior. To account for these pods please set "
         + "\".spec.minAvailable\" field of the PDB to an integer value.")

@@ -19,7 +19,6 @@ public import ReconcilerKit
 /// time.
 public struct DrainReconciler: Reconciler {
   public let name = "drain"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.node), .objects(.pod), .objects(.service), .network, .nodes,
   ]
@@ -48,10 +47,7 @@ public struct DrainReconciler: Reconciler {
       // Drain keys sort before all record keys.
       let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
       return drains.map { .key($0.key) }
-    case .record, .grant, .actualPod, .actualNode, .heartbeat, .candidate, .policy, .balancer,
-      .allocation,
-      .desiredVolume, .actualVolume, .actualBalancer, .desiredIngress, .actualIngress:
-      return []
+    default: return []
     }
   }
 
@@ -83,9 +79,7 @@ public struct DrainReconciler: Reconciler {
       guard drain.awaitsAcknowledgements else { return .nothing }
     }
     guard drain.isRecorded else { return .nothing }
-    return ReconcilePlan([
-      Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])
-    ])
+    return .writing(.put(drainKey, JSONObject(), from: nil), guards: [.unchanged(desired)])
   }
 
   /// Returns the desired pod that lets the node proceed, or nil if the node is not waiting for

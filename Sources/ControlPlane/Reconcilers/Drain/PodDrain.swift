@@ -39,8 +39,7 @@ struct PodDrain {
   /// may not have arrived yet.
   var isRecorded: Bool {
     serviceAddresses.allSatisfy { service, address in
-      let states = view.endpointsRecords(of: service).flatMap(\.endpoints)
-        .filter { $0.address == address }.map(\.state)
+      let states = view.endpoints(of: service).filter { $0.address == address }.map(\.state)
       return !states.contains(.ready) && (!states.isEmpty || pod.pod?.isReady != true)
     }
   }
@@ -76,6 +75,13 @@ struct PodDrain {
       }
     }
     return serviceAddresses
+  }
+}
+
+extension ClusterView {
+  /// Returns the endpoints that proxies have for a Service, from all its slices.
+  func endpoints(of service: ServiceName) -> [EndpointsRecord.Endpoint] {
+    endpointsRecords(of: service).flatMap(\.endpoints)
   }
 }
 

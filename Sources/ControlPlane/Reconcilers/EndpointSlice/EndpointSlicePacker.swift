@@ -24,20 +24,10 @@ struct EndpointSlicePacker {
 
   typealias Endpoint = DiscoveryV1.Endpoint
 
-  private let owner: SliceOwner
-  private let family: String
-  private let slices: [StoredObject]
-  private let desired: [EndpointPorts: [Endpoint]]
-
-  init(
-    _ owner: SliceOwner, family: String, slices: [StoredObject],
-    desired: [EndpointPorts: [Endpoint]]
-  ) {
-    self.owner = owner
-    self.family = family
-    self.slices = slices
-    self.desired = desired
-  }
+  let owner: SliceOwner
+  let family: String
+  let slices: [StoredObject]
+  let desired: [EndpointPorts: [Endpoint]]
 
   private struct SliceDraft {
     let old: StoredObject
@@ -48,10 +38,7 @@ struct EndpointSlicePacker {
 
   /// Returns independent steps, each of which writes one slice.
   func sliceWriteSteps(random: inout PRNG) -> [Step] {
-    var groups: [EndpointPorts: [StoredObject]] = [:]
-    for slice in slices {
-      groups[Self.ports(of: slice), default: []].append(slice)
-    }
+    let groups = Dictionary(grouping: slices, by: Self.ports)
     var sets = Set(desired.keys).union(groups.keys).sorted()
     // A Service always has at least one slice, even an empty one, so that clients that watch slices
     // see it.
@@ -81,7 +68,7 @@ struct EndpointSlicePacker {
       let refilling = emptied.popLast().map { replaceEndpointsStep($0, with: endpoints, ports) }
       steps.append(refilling ?? createStep(endpoints, ports, &random))
     }
-    return steps + emptied.map { Step([.delete($0, DeleteOptions())]) }
+    return steps + emptied.map { Step([.delete($0)]) }
   }
 
   private static func ports(of slice: StoredObject) -> EndpointPorts {

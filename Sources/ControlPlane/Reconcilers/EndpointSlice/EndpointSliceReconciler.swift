@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// removes the slices of a deleted Service.
 public struct EndpointSliceReconciler: Reconciler {
   public let name = "endpointslice"
-  public let electsLeader = true
   public let batchesChanges = true
   public let eventSource = "endpoint-slice-controller"
   public let collections: [KeyCollection] = [
@@ -57,9 +56,7 @@ public struct EndpointSliceReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
-    guard case .key(let serviceKey) = key, let service = view[serviceKey],
-      !service.meta.isBeingDeleted, service.objectKey?.kind == .service
-    else { return .nothing }
+    guard let service = view.activeObject(.service, at: key) else { return .nothing }
     let all = Self.slices(of: service, in: view)
     let own = all.filter { $0.meta.labels[Self.managerLabel] == Self.manager }
     guard let pods = ServicePods(service) else {
@@ -69,23 +66,22 @@ public struct EndpointSliceReconciler: Reconciler {
       guard own.count < all.count || CoreV1.Service(service).spec.type == "ExternalName" else {
         return .nothing
       }
-      return ReconcilePlan(own.map { Step([.delete($0, DeleteOptions())]) })
+      return ReconcilePlan(own.map { Step([.delete($0)]) })
     }
     let owner = EndpointSlicePacker.SliceOwner(
       object: service, key: pods.key, labels: pods.endpointLabels([]), manager: Self.manager,
       groups: pods.trafficGroupsByPodUID(in: view))
     var steps: [Step] = []
     for family in pods.families {
-      let desiredEndpoints = Self.desiredEndpoints(pods, family, in: view)
-      let packing = EndpointSlicePacker(
-        owner, family: family,
+      let packer = EndpointSlicePacker(
+        owner: owner, family: family,
         slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family },
-        desired: desiredEndpoints)
-      steps += packing.sliceWriteSteps(random: &context.random)
+        desired: Self.desiredEndpoints(pods, family, in: view))
+      steps += packer.sliceWriteSteps(random: &context.random)
     }
     for slice in own
     where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
-      steps.append(Step([.delete(slice, DeleteOptions())]))
+      steps.append(Step([.delete(slice)]))
     }
     return ReconcilePlan(steps)
   }

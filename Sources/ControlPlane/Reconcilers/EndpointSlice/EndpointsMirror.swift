@@ -9,7 +9,6 @@ public import ReconcilerKit
 /// The slices are owned by the Endpoints, so the garbage collector deletes them with it.
 public struct EndpointsMirror: Reconciler {
   public let name = "endpointslice-mirroring"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.service), .objects(.endpoints), .objects(.endpointSlice),
   ]
@@ -50,14 +49,14 @@ public struct EndpointsMirror: Reconciler {
       let slices = copies.filter { DiscoveryV1.EndpointSlice($0).addressType == family }
       let desiredEndpoints = isMirrored ? Self.desiredEndpoints(from: endpoints, family) : [:]
       guard !desiredEndpoints.isEmpty else {
-        steps += slices.map { Step([.delete($0, DeleteOptions())]) }
+        steps += slices.map { Step([.delete($0)]) }
         continue
       }
       let labels = CoreV1.Endpoints(endpoints).metadata.labels
       let owner = EndpointSlicePacker.SliceOwner(
         object: endpoints, key: key, labels: labels, manager: Self.manager)
       steps += EndpointSlicePacker(
-        owner, family: family, slices: Array(slices), desired: desiredEndpoints
+        owner: owner, family: family, slices: Array(slices), desired: desiredEndpoints
       ).sliceWriteSteps(random: &context.random)
     }
     return ReconcilePlan(steps)

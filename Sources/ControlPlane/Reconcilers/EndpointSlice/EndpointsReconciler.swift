@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// users.
 public struct EndpointsReconciler: Reconciler {
   public let name = "endpoints"
-  public let electsLeader = true
   public let batchesChanges = true
   public let eventSource = "endpoint-controller"
   public let collections: [KeyCollection] = [
@@ -49,8 +48,7 @@ public struct EndpointsReconciler: Reconciler {
       // The registry deletes Endpoints with their Service, but an older release did not. Endpoints
       // that a user created may be waiting for their Service.
       guard let old, old.meta.labels[Self.managerLabel] == Self.manager else { return .nothing }
-      let deletion = WriteIntent.delete(old, DeleteOptions())
-      return ReconcilePlan([Step([deletion], guards: [.absent(.object(serviceKey))])])
+      return .writing(.delete(old), guards: [.absent(.object(serviceKey))])
     }
     guard let pods = ServicePods(service), !service.meta.isBeingDeleted else { return .nothing }
     let (subsets, isTruncated) = Self.makeSubsets(pods, in: view)
@@ -63,7 +61,7 @@ public struct EndpointsReconciler: Reconciler {
     let json = endpoints.json
     if let old, old.isEquivalent(to: json) { return .nothing }
     let intent = old.map { WriteIntent.update(from: $0, to: json) } ?? .create(.endpoints, json)
-    return ReconcilePlan([Step([intent], guards: [.exists(service)])])
+    return .writing(intent, guards: [.exists(service)])
   }
 
   private struct AddressesByReadiness {

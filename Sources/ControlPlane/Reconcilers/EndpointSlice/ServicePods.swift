@@ -58,9 +58,8 @@ struct ServicePods {
 
   static func reference(to pod: StoredObject) -> CoreV1.ObjectReference {
     CoreV1.ObjectReference {
-      ($0.kind, $0.namespace, $0.name, $0.uid) = (
-        "Pod", pod.meta.namespace, pod.meta.name, pod.meta.uid
-      )
+      ($0.kind, $0.namespace) = ("Pod", pod.meta.namespace)
+      ($0.name, $0.uid) = (pod.meta.name, pod.meta.uid)
     }
   }
 
@@ -154,6 +153,9 @@ struct EndpointPort: Hashable {
     }
   }
 
+}
+
+extension EndpointPort {
   init?(_ port: DiscoveryV1.EndpointPort) {
     guard let number = port.port else { return nil }
     self.init(
@@ -161,12 +163,6 @@ struct EndpointPort: Hashable {
       appProtocol: port.appProtocol)
   }
 
-  init(name: String, number: Int64, transport: String, appProtocol: String?) {
-    self.name = name
-    self.number = number
-    self.transport = transport
-    self.appProtocol = appProtocol
-  }
 }
 
 /// The ports of a slice, in an order that does not depend on the Service's.

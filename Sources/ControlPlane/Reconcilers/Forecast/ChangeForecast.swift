@@ -59,9 +59,7 @@ public struct ChangeForecast: Sendable {
 
   /// A rollout that makes no progress for this long, after `minReadySeconds`, is stuck.
   private static let idleSeconds: Int64 = 60
-  private static let webhookKinds: [Kind] = [
-    .mutatingWebhookConfiguration, .validatingWebhookConfiguration,
-  ]
+  static let webhookKinds = [Kind.mutatingWebhookConfiguration, .validatingWebhookConfiguration]
 
   /// `view` must have every API object except events, plus the allocations and the desired volumes.
   public init(

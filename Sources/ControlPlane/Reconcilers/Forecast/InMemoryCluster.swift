@@ -70,7 +70,7 @@ struct InMemoryCluster {
 
   /// Removes the webhooks, so that the policies are still evaluated for a write that has both.
   mutating func removeWebhooks() {
-    for kind in [Kind.mutatingWebhookConfiguration, .validatingWebhookConfiguration] {
+    for kind in ChangeForecast.webhookKinds {
       for configuration in view.objects(kind) {
         skippedAdmission.insert("the webhooks of \(kind.name) \(configuration.meta.name)")
         _ = view.remove(configuration.key)

@@ -37,11 +37,10 @@ struct PodStartCheck {
       else {
         return "\(kind.name) \(name) does not exist"
       }
-      return ([reference ?? .null] + (reference?["items"]?.array ?? [])).compactMap {
-        $0["key"]?.string
-      }
-      .first { source["data"]?[$0] == nil && source["binaryData"]?[$0] == nil }
-      .map { "\(kind.name) \(name) has no key \($0)" }
+      let entries = [reference ?? .null] + (reference?["items"]?.array ?? [])
+      return entries.compactMap { $0["key"]?.string }
+        .first { source["data"]?[$0] == nil && source["binaryData"]?[$0] == nil }
+        .map { "\(kind.name) \(name) has no key \($0)" }
     }
     var sources = spec.volumes.flatMap { [$0.json] + ($0.projected?.sources.map(\.json) ?? []) }
     for container in spec.allContainers {
@@ -49,12 +48,10 @@ struct PodStartCheck {
     }
     for source in sources {
       for suffix in ["", "Ref", "KeyRef"] {
-        if let reason = missingReferenceMessage(.configMap, source["configMap" + suffix]) {
-          return reason
-        }
-        if let reason = missingReferenceMessage(.secret, source["secret" + suffix]) {
-          return reason
-        }
+        let reason =
+          missingReferenceMessage(.configMap, source["configMap" + suffix])
+          ?? missingReferenceMessage(.secret, source["secret" + suffix])
+        if let reason { return reason }
       }
     }
     return nil

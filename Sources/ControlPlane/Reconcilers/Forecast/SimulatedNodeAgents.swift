@@ -20,12 +20,9 @@ struct SimulatedNodeAgents {
       guard let intent = responseIntent(for: object, in: copy.view, now: copy.now) else { continue }
       var context = copy.makePlanContext()
       context.admission.isExempt = true
-      let step = Step([intent])
-      guard
-        let transaction = try? copy.registry.transaction(
-          for: step, in: copy.view, context: &context)
-      else { continue }
-      copy.commit(transaction)
+      let transaction = try? copy.registry.transaction(
+        for: Step([intent]), in: copy.view, context: &context)
+      if let transaction { copy.commit(transaction) }
     }
   }
 

@@ -69,10 +69,8 @@ public struct WorkloadForecast: Sendable {
 extension ClusterView {
   /// Returns the object's topmost controller, or the object itself.
   func topLevelOwnerKey(of object: StoredObject) -> ObjectKey? {
-    // Owners can form a cycle.
-    Array(
-      sequence(first: object) { $0.meta.controller.flatMap { self.object(uid: $0.uid) } }.prefix(8)
-    )
-    .last?.objectKey
+    let chain = sequence(first: object) { $0.meta.controller.flatMap { self.object(uid: $0.uid) } }
+    // The length is limited, because owner references can form a cycle.
+    return Array(chain.prefix(8)).last?.objectKey
   }
 }

@@ -16,7 +16,6 @@ import Schemas
 /// are never treated as deleted.
 public struct GarbageCollector: Reconciler {
   public let name = "garbage-collector"
-  public let electsLeader = true
   public let collections: [KeyCollection]
 
   /// The maximum number of dependents that one plan of their owner updates.
@@ -111,9 +110,8 @@ public struct GarbageCollector: Reconciler {
   {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
-      let steps = dependents.prefix(dependentsPerPlanMax).map { dependent in
-        Step([.update(from: dependent, to: dependent.json.removingReference(owner: owner.meta.uid))]
-        )
+      let steps = dependents.prefix(dependentsPerPlanMax).map {
+        Step([.update(from: $0, to: $0.json.removingReference(owner: owner.meta.uid))])
       }
       return ReconcilePlan(steps, order: .independent)
     }
@@ -144,6 +142,6 @@ public struct GarbageCollector: Reconciler {
     guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
       return .nothing
     }
-    return ReconcilePlan([Step([.removingFinalizer(owner, named: finalizer)])])
+    return .writing(.removingFinalizer(owner, named: finalizer))
   }
 }

@@ -56,7 +56,7 @@ struct OwnerClassification {
     if !live.isEmpty || verified.count < dangling.count {
       let removedUIDs = verified.map(\.reference.uid) + (live.isEmpty ? [] : waiting.map(\.uid))
       let rest = removedUIDs.reduce(object.json) { $0.removingReference(owner: $1) }
-      return ReconcilePlan([Step([.update(from: object, to: rest)], guards: verified.map(\.proof))])
+      return .writing(.update(from: object, to: rest), guards: verified.map(\.proof))
     }
     let dependents = view.dependents(of: object.meta.uid)
     if !waiting.isEmpty, !dependents.isEmpty {
@@ -66,30 +66,25 @@ struct OwnerClassification {
       }
       return deletionPlan(.foreground)
     }
+    let finalizers = object.meta.finalizers
+    if finalizers.contains(GarbageCollector.orphanFinalizer) { return deletionPlan(.orphan) }
     return deletionPlan(
-      object.meta.finalizers.contains(GarbageCollector.orphanFinalizer) ? .orphan : policy)
-  }
-
-  private var policy: DeleteOptions.Propagation {
-    object.meta.finalizers.contains(GarbageCollector.foregroundFinalizer)
-      ? .foreground : .background
+      finalizers.contains(GarbageCollector.foregroundFinalizer) ? .foreground : .background)
   }
 
   private func deletionPlan(_ propagation: DeleteOptions.Propagation) -> ReconcilePlan {
     var event: PlannedEvent?
     if hasOwnerInOtherNamespace, let reference = dangling.first?.reference {
       let namespace = object.meta.namespace
-      event = PlannedEvent(
-        regarding: object, type: .warning, reason: "OwnerRefInvalidNamespace",
-        message: "ownerRef [\(reference.apiVersion)/\(reference.kind), namespace: \(namespace), "
+      event = PlannedEvent.warning(
+        object, "OwnerRefInvalidNamespace",
+        "ownerRef [\(reference.apiVersion)/\(reference.kind), namespace: \(namespace), "
           + "name: \(reference.name), uid: \(reference.uid)] does not exist in namespace "
           + "\"\(namespace)\"")
     }
-    return ReconcilePlan([
-      Step(
-        [.delete(object, DeleteOptions(propagation: propagation))], guards: dangling.map(\.proof),
-        event: event)
-    ])
+    return .writing(
+      .delete(object, DeleteOptions(propagation: propagation)), guards: dangling.map(\.proof),
+      event: event)
   }
 
   private func unblockOwnersPlan() -> ReconcilePlan {
@@ -97,6 +92,6 @@ struct OwnerClassification {
     var owners = updated.metadata.ownerReferences
     for index in owners.indices { owners[index].blockOwnerDeletion = false }
     updated.metadata.ownerReferences = owners
-    return ReconcilePlan([Step([.update(from: object, to: updated.json)])])
+    return .writing(.update(from: object, to: updated.json))
   }
 }

@@ -23,9 +23,9 @@ struct GatewayListener {
   private let allowedNamespaces: JSONValue?
 
   init(_ json: JSONValue, namespace: String, reservations: HostReservations, in view: ClusterView) {
-    (name, port, host) = (
-      json["name"]?.string ?? "", json["port"]?.int64 ?? 0, json["hostname"]?.string ?? ""
-    )
+    name = json["name"]?.string ?? ""
+    port = json["port"]?.int64 ?? 0
+    host = json["hostname"]?.string ?? ""
     (self.namespace, allowedNamespaces) = (namespace, json["allowedRoutes"]?["namespaces"])
     endpoint = IngressListener("\(json["protocol"]?.string?.lowercased() ?? "")-\(port)")
     guard let endpoint else {

@@ -17,9 +17,8 @@ struct GatewayPlan {
     (self.gateway, listeners, problem) = (gateway, gateway.listeners, gateway.problem)
     var record = IngressRecord(createRevision: gateway.object.createRevision, routes: [])
     let valid = listeners.filter { $0.problem == nil }
-    (record.listeners, record.certificates) = (
-      valid.compactMap(\.endpoint), valid.compactMap(\.certificate)
-    )
+    record.listeners = valid.compactMap(\.endpoint)
+    record.certificates = valid.compactMap(\.certificate)
     if record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern) {
       record.policy.scope = HostReservations(in: view).allowedHostScope(of: [key.namespace])
     }
@@ -97,7 +96,7 @@ struct GatewayPlan {
     let old = previous.first { $0["name"]?.string == listener.name }
     return [
       "name": .string(listener.name),
-      "attachedRoutes": .number(JSONNumber(attachedRoutes[listener.name] ?? 0)),
+      "attachedRoutes": .number(attachedRoutes[listener.name] ?? 0),
       "supportedKinds": .array(
         listener.kinds.map { ["group": .string($0.group), "kind": .string($0.name)] }),
       "conditions": conditions.statusJSON(replacing: old, of: gateway.object, at: now),

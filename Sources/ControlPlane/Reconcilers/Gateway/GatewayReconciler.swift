@@ -7,7 +7,6 @@ public import ReconcilerKit
 /// and certificates, and each route has its own record.
 public struct GatewayReconciler: Reconciler {
   public let name = "gateway"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.customResourceDefinition), .customObjects, .objects(.service), .objects(.secret),
     .objects(.namespace), .objects(.node), .nodes,

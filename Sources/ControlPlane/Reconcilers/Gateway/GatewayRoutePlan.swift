@@ -83,10 +83,8 @@ struct GatewayRoutePlan {
       throw GatewayProblem("InvalidKind", "a backend must be a Service")
     }
     let isGRPC = key.kind == GatewayAPI.grpcRoute
-    guard
-      GatewayAPI.isReferencePermitted(
-        service, from: isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute, in: key.namespace, view
-      )
+    let kind = isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute
+    guard GatewayAPI.isReferencePermitted(service, from: kind, in: key.namespace, view)
     else { throw .notPermitted(service) }
     let requiresTLS = view.objects(GatewayAPI.backendTLSPolicy, in: service.namespace).contains {
       ($0.json["spec"]?["targetRefs"]?.array ?? []).contains {

@@ -120,9 +120,8 @@ struct RouteRule {
   {
     for edit in [RouteFilter.HeaderEdit.remove, .set, .add] {
       for entry in headers[edit.rawValue]?.array ?? [] {
-        let (name, value) = (
-          entry.string ?? entry["name"]?.string ?? "", entry["value"]?.string ?? ""
-        )
+        let name = entry.string ?? entry["name"]?.string ?? ""
+        let value = entry["value"]?.string ?? ""
         guard RouteFilter.isEditable(header: name), RouteFilter.isHeaderValue(value) else {
           throw .unsupported("this change of the header \(GoStringFormatting.quoted(name))")
         }

@@ -15,7 +15,6 @@ public import ReconcilerKit
 /// them.
 public struct IngressReconciler: Reconciler {
   public let name = "ingress"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.ingress), .objects(IngressClasses.kind), .objects(.service), .objects(.secret),
     .objects(.namespace), .objects(.networkPolicy), .objects(.node), .nodes,
@@ -57,9 +56,7 @@ public struct IngressReconciler: Reconciler {
     let placement = IngressPlacement(ingress, in: view)
     if !placement.faults.isEmpty { context.savedState = placement.faults }
     let warnings = placement.faults.filter { !reportedFaults.contains($0) }.map {
-      let event = PlannedEvent(
-        regarding: ingress, type: .warning, reason: $0.reason.rawValue, message: $0.message)
-      return Step([], event: event)
+      Step([], event: .warning(ingress, $0.reason.rawValue, $0.message))
     }
     let recordSteps = NodeIngressRecords.syncSteps(placement.records, of: key, in: view)
     if placement.record != nil {

@@ -29,9 +29,8 @@ struct IngressTranslation {
 
   init(_ ingress: StoredObject, in view: ClusterView) {
     let annotations = IngressAnnotations(of: ingress.json)
-    (self.ingress, self.view, nginx, resolver) = (
-      ingress, view, annotations.nginx, BackendResolver(view)
-    )
+    (self.ingress, self.view) = (ingress, view)
+    (nginx, resolver) = (annotations.nginx, BackendResolver(view))
     record = IngressRecord(createRevision: ingress.createRevision, routes: [])
     applyAnnotations(annotations)
     if nginx.isCanary { return }

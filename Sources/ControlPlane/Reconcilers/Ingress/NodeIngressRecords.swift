@@ -16,18 +16,16 @@ enum NodeIngressRecords {
 
   private static func ownerKey(of name: String) -> ObjectKey? {
     let (plural, rest) = name.split(atFirst: "_") ?? ("ingresses", name[...])
-    guard
-      let kind = ([.ingress, GatewayAPI.gateway] + GatewayAPI.routes).first(where: {
-        $0.plural == plural
-      }),
+    let kinds = [.ingress, GatewayAPI.gateway] + GatewayAPI.routes
+    guard let kind = kinds.first(where: { $0.plural == plural }),
       let (namespace, name) = rest.split(atFirst: ".")
     else { return nil }
     return PodConfigSources.key(kind, String(name), in: String(namespace))
   }
 
-  static func storedRecords(for node: String, in view: ClusterView) -> [(
-    name: String, record: StoredObject
-  )] {
+  static func storedRecords(for node: String, in view: ClusterView)
+    -> [(name: String, record: StoredObject)]
+  {
     view.entries(ofNode: node).compactMap {
       if case .desiredIngress(_, let name) = $0.key { (name, $0) } else { nil }
     }

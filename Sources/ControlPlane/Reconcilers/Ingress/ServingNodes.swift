@@ -28,9 +28,8 @@ struct ServingNodes {
     var record = record
     let annotations = ingressClass.meta.annotations
     record.policy.logsAccess = logsAccess ?? (annotations[Self.logAnnotation] == "true")
-    for text in (annotations[Self.proxiesAnnotation] ?? "").split(byte: ",").map({
-      String($0.trimmed)
-    }) {
+    let proxies = (annotations[Self.proxiesAnnotation] ?? "").split(byte: ",")
+    for text in proxies.map({ String($0.trimmed) }) {
       if let range = IPRange(text) ?? IPAddress(text).map(IPRange.init(only:)) {
         record.policy.trustedProxies.append(range)
       } else {
@@ -99,8 +98,8 @@ struct ServingNodes {
     return nodes
   }
 
-  private mutating func listenerPorts(of node: StoredObject, stored: StoredObject?) -> IngressRecord
-    .ListenPorts?
+  private mutating func listenerPorts(of node: StoredObject, stored: StoredObject?)
+    -> IngressRecord.ListenPorts?
   {
     let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.ListenPorts())"
     if let ports = IngressRecord.ListenPorts(text) { return ports }

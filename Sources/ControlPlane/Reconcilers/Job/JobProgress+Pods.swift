@@ -20,22 +20,19 @@ extension JobProgress {
   /// still running.
   func finalizerRemovalSteps() -> [Step] {
     countedPods.prefix(PodControl.burst).map { pod in
-      pod.isActive
-        ? deleteStep(pod.object)
-        : JobTrackingFinalizer.finalizerUpdateStep(
-          setting: false, of: pod.object, guards: [.unchanged(job)])
+      pod.isActive ? deleteStep(pod.object) : finalizerStep(of: pod, isTracked: false)
     }
   }
 
   /// Adds the finalizer to active pods that lack it, such as adopted ones.
   func addFinalizerSteps() -> [Step] {
-    pods.filter { $0.isActive && !JobTrackingFinalizer.isTracked($0.object) }.prefix(
-      PodControl.burst
-    )
-    .map {
-      JobTrackingFinalizer.finalizerUpdateStep(
-        setting: true, of: $0.object, guards: [.unchanged(job)])
-    }
+    pods.filter { $0.isActive && !$0.isTracked }.prefix(PodControl.burst)
+      .map { finalizerStep(of: $0, isTracked: true) }
+  }
+
+  private func finalizerStep(of pod: JobPod, isTracked: Bool) -> Step {
+    JobTrackingFinalizer.finalizerUpdateStep(
+      setting: isTracked, of: pod.object, guards: [.unchanged(job)])
   }
 
   /// Deletes excess pods, starting with those that have made the least progress.
@@ -75,8 +72,7 @@ extension JobProgress {
   func podCreationSteps(
     after backoff: JobBackoff, context: inout PlanContext
   ) -> (steps: [Step], retryTime: WallTime?) {
-    var unfinished = pods
-    unfinished.removeAll { $0.outcome != nil }
+    var unfinished = pods.filter { $0.outcome == nil }
     if context.plantedBug.is(.pendingPodsUncounted) {
       unfinished.removeAll { $0.object.pod?.phase == .pending }
     }
@@ -88,10 +84,8 @@ extension JobProgress {
     let missing = min(desiredActiveCount - unfinished.count, PodControl.burst)
     let count = min(missing, control.creationsMax)
     guard let indexCount = spec.indexCount else {
-      return (
-        (0..<count).map { _ in control.createStep(spec.makePod(of: job, random: &context.random)) },
-        nil
-      )
+      let newPods = (0..<count).map { _ in spec.makePod(of: job, random: &context.random) }
+      return (newPods.map { control.createStep($0) }, nil)
     }
     let usedIndexes = counts.completedIndexes.union(counts.failedIndexes)
       .adding(unfinished.compactMap(\.index))

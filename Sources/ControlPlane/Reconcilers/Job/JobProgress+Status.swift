@@ -28,8 +28,7 @@ extension JobProgress {
   private func updateStep(writing status: BatchV1.JobStatus, event: PlannedEvent? = nil) -> Step? {
     var updated = BatchV1.Job(job)
     updated.status = status
-    if job.isEquivalent(to: updated.json) { return nil }
-    return Step([.updateStatus(from: job, to: updated.json)], event: event)
+    return .statusUpdate(of: job, to: updated.json, event: event)
   }
 
   private func countPods(in status: inout BatchV1.JobStatus) {
@@ -44,7 +43,7 @@ extension JobProgress {
     let message = "Job \(reason.lowercased())"
     setCondition(
       .init("Suspended", spec.isSuspended ? "True" : "False", "Job\(reason)", message), &status)
-    return PlannedEvent(regarding: job, reason: reason, message: message)
+    return .normal(job, reason, message)
   }
 
   /// Sets the interim condition, and the final condition once every pod has stopped and is counted.
@@ -55,19 +54,15 @@ extension JobProgress {
     if storedVerdict == nil {
       setCondition(.init(verdict.result.interimCondition, "True", reason, message), &status)
     }
-    if pods.contains(where: {
-      $0.isActive || $0.isTerminating || JobTrackingFinalizer.isTracked($0.object)
-    }) {
-      return nil
-    }
+    if pods.contains(where: { $0.isActive || $0.isTerminating || $0.isTracked }) { return nil }
     setCondition(.init(verdict.result.rawValue, "True", reason, message), &status)
     switch verdict.result {
     case .failed:
-      return PlannedEvent(regarding: job, type: .warning, reason: reason, message: message)
+      return .warning(job, reason, message)
     case .complete:
       // The clock of the leader that started the Job may be ahead of this one's.
       status.completionTime = max(now, startTime ?? now)
-      return PlannedEvent(regarding: job, reason: "Completed", message: "Job completed")
+      return .normal(job, "Completed", "Job completed")
     }
   }
 

@@ -30,7 +30,7 @@ struct JobProgress {
     canCreatePods = PodControl(of: job).canCreatePods(in: view)
     pods = view.pods(trackedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
       .map { JobPod($0, of: spec) }
-    let tracked = pods.filter { JobTrackingFinalizer.isTracked($0.object) }
+    let tracked = pods.filter(\.isTracked)
     let stored = JobPodCounts(BatchV1.Job(job).status, of: spec, tracked: Set(tracked.map(\.uid)))
     let listed = Set(stored.succeeded.listed + stored.failed.listed)
     countedPods = tracked.filter { listed.contains($0.uid) }

@@ -59,9 +59,7 @@ public struct JobReconciler: WorkloadController {
   {
     let saved = context.savedState.take() as? JobBackoff
     guard let progress = Self.progress(of: job, in: view, now: context.now) else { return .nothing }
-    if job.meta.isBeingDeleted {
-      return ReconcilePlan(progress.podCountUpdateStep().map { [$0] } ?? [])
-    }
+    if job.meta.isBeingDeleted { return ReconcilePlan(progress.podCountUpdateStep()) }
     var backoff = JobBackoff(jobUID: job.meta.uid)
     if let saved, saved.jobUID == backoff.jobUID { backoff = saved }
     backoff.recordFinishedPods(progress.unlisted, now: context.now)
@@ -77,7 +75,7 @@ public struct JobReconciler: WorkloadController {
     if progress.verdict != nil && progress.storedVerdict == nil
       || progress.hasNewlyListedPods && progress.countedPods.isEmpty
     {
-      return ReconcilePlan(progress.statusStep().map { [$0] } ?? [])
+      return ReconcilePlan(progress.statusStep())
     }
     var steps = progress.finalizerRemovalSteps()
     var wakeTimes: [WallTime?] = []
@@ -93,9 +91,8 @@ public struct JobReconciler: WorkloadController {
       }
     }
     guard steps.isEmpty else { return .limitedToBurst(of: steps) }
-    return ReconcilePlan(
-      progress.statusStep().map { [$0] } ?? [],
-      requeueAfter: wakeTimes.compactMap(\.self).min().map(context.cappedDelay(until:)))
+    let delay = wakeTimes.compactMap(\.self).min().map(context.cappedDelay(until:))
+    return ReconcilePlan(progress.statusStep(), requeueAfter: delay)
   }
 
   /// Reports a rejected pod. The status is written anyway, so that the deadline starts.

@@ -31,7 +31,7 @@ enum JobTrackingFinalizer {
   /// owner.
   static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
-    if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
+    if let job = view.controller(of: pod, .job) {
       return hasStoppedCountingPods(job) && !JobSpec.isManagedElsewhere(job)
     }
     // Operators for other kinds of batch workloads use the same finalizer, so a pod whose

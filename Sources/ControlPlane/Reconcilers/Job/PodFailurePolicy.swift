@@ -14,12 +14,9 @@ struct PodFailurePolicy {
 
   func action(for pod: StoredObject) -> Action {
     for (index, rule) in rules.enumerated() {
-      guard
-        let finding = Self.exitCodeMatchMessage(of: pod, rule)
-          ?? Self.conditionMatchMessage(of: pod, rule)
-      else {
-        continue
-      }
+      let finding =
+        Self.exitCodeMatchMessage(of: pod, rule) ?? Self.conditionMatchMessage(of: pod, rule)
+      guard let finding else { continue }
       switch rule.action {
       case "Ignore": return .ignore
       case "FailIndex": return .failIndex

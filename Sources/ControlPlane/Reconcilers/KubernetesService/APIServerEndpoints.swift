@@ -77,7 +77,7 @@ struct APIServerEndpoints {
     let leftovers = view.objects(.endpointSlice, in: namespace).filter {
       Self.isManagedSlice($0) && !names.contains($0.meta.name) && !$0.meta.isBeingDeleted
     }
-    return steps.compactMap { $0 } + leftovers.map { Step([.delete($0, DeleteOptions())]) }
+    return steps.compactMap { $0 } + leftovers.map { Step([.delete($0)]) }
   }
 
   private func syncObjectStep(

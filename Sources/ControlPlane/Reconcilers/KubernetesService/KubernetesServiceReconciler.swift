@@ -8,7 +8,6 @@ public import Registry
 /// recreated if it is deleted, but changes to it are not reverted.
 public struct KubernetesServiceReconciler: Reconciler {
   public let name = "kubernetes-service"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.endpoints), .objects(.endpointSlice), .objects(.namespace), .objects(.node),
     .objects(.service),
@@ -55,24 +54,14 @@ public struct KubernetesServiceReconciler: Reconciler {
   }
 
   private var service: JSONObject {
-    JSONObject([
-      .init(
-        name: "metadata",
-        value: [
-          "name": .string(Self.key.name), "namespace": .string(Self.key.namespace),
-          "labels": ["component": "apiserver", "provider": "kubernetes"],
-        ]),
-      .init(
-        name: "spec",
-        value: [
-          "clusterIP": .string(address), "type": "ClusterIP",
-          "ports": [
-            [
-              "name": "https", "port": 443, "protocol": "TCP",
-              "targetPort": .number(endpoints.first?.port ?? Self.hostPort),
-            ]
-          ],
-        ]),
-    ])
+    var service = JSONObject()
+    service["metadata"] = [
+      "name": .string(Self.key.name), "namespace": .string(Self.key.namespace),
+      "labels": ["component": "apiserver", "provider": "kubernetes"],
+    ]
+    let target = JSONValue.number(endpoints.first?.port ?? Self.hostPort)
+    let port: JSONValue = ["name": "https", "port": 443, "protocol": "TCP", "targetPort": target]
+    service["spec"] = ["clusterIP": .string(address), "type": "ClusterIP", "ports": [port]]
+    return service
   }
 }

@@ -9,19 +9,18 @@ enum AddressAnnouncerPlanner {
   static func planAddressRecord(_ name: String, in view: ClusterView) -> ReconcilePlan {
     guard let stored = view[.balancer(name)] else { return .nothing }
     guard let address = IPAddress(name), let record = BalancerRecord(stored.json) else {
-      return ReconcilePlan([Step([.remove(stored)])])
+      return .writing(.remove(stored))
     }
-    let owner = StoreKey.object(ObjectKey(balanced: record.service))
+    let owner = ObjectKey(balanced: record.service)
     guard let service = LoadBalancerService(view[owner]), service.addresses.contains(address) else {
       // Guard on the Service, because the view may have received the record before the Service
       // status that was written with it.
-      let unchanged = view[owner].map(Guard.unchanged) ?? .absent(owner)
-      return ReconcilePlan([Step([.remove(stored)], guards: [unchanged])])
+      return .writing(.remove(stored), guards: [.unchangedOrAbsent(owner, in: view)])
     }
     var updated = record
     updated.selectNodes(address, among: eligibleNodes(to: address, of: service, in: view))
     return updated == record
-      ? .nothing : ReconcilePlan([Step([.put(stored.key, updated.json, from: stored)])])
+      ? .nothing : ReconcilePlan.writing(.put(stored.key, updated.json, from: stored))
   }
 
   static func eligibleNodes(
@@ -34,7 +33,7 @@ enum AddressAnnouncerPlanner {
       if report.networks.contains(where: { $0.contains(address) }) { reports[node.name] = report }
     }
     guard service.isLocal else { return reports }
-    let endpoints = endpoints(of: service.name, in: view).filter {
+    let endpoints = view.endpoints(of: service.name).filter {
       $0.address.family == address.family && reports[$0.node ?? ""] != nil
     }
     let ready = endpoints.filter { $0.state == .ready }
@@ -48,7 +47,7 @@ enum AddressAnnouncerPlanner {
   ) -> Bool {
     let nodes: [String] =
       service.isLocal
-      ? endpoints(of: service.name, in: view)
+      ? view.endpoints(of: service.name)
         .filter { $0.address.family == address.family && $0.state == .ready }.compactMap(\.node)
       : view.objects(.node).map(\.meta.name)
     return nodes.contains { node in
@@ -57,12 +56,4 @@ enum AddressAnnouncerPlanner {
     }
   }
 
-  static func endpoints(of service: ServiceName, in view: ClusterView)
-    -> [EndpointsRecord.Endpoint]
-  {
-    view.endpointsRecords(of: service).flatMap { stored -> [EndpointsRecord.Endpoint] in
-      guard case .endpoints(_, _, let record?)? = stored.networkRecord else { return [] }
-      return record.endpoints
-    }
-  }
 }

@@ -62,7 +62,7 @@ struct CloudBalancerPlanner {
       return planOutcomeUpdate(call, outcome)
     }
     if let object, service != nil, !object.meta.finalizers.contains(Self.finalizer) {
-      return planAddingFinalizer(object)
+      return .writing(.addingFinalizer(object, named: Self.finalizer))
     }
     // A Service must not be treated as deleted just because the view does not have it yet.
     if let written = view[key]?.modRevision, view.syncedRevision < written {
@@ -81,7 +81,7 @@ struct CloudBalancerPlanner {
     var started = record
     (started.calls, started.input, started.isInFlight) = (record.calls &+ 1, call.input, true)
     let guards = object.map { [Guard.unchanged($0)] } ?? []
-    return ReconcilePlan([Step([.put(key, started.json, from: view[key])], guards: guards)])
+    return .writing(.put(key, started.json, from: view[key]), guards: guards)
   }
 
   /// Returns the remaining delay before a call, or nil if it may be made now.
@@ -110,7 +110,7 @@ struct CloudBalancerPlanner {
     do {
       finished.ingress = try call.parseIngressEntries(after: outcome)
       (finished.failure, finished.failures) = (nil, 0)
-      if call == .delete, let stored = view[key] { return ReconcilePlan([Step([.remove(stored)])]) }
+      if call == .delete, let stored = view[key] { return .writing(.remove(stored)) }
     } catch {
       finished.failure =
         "the provider failed to \(call.verb) load balancer \(name): \(error.reason)"
@@ -120,8 +120,7 @@ struct CloudBalancerPlanner {
     // Report the failure in an Event, because a Service that is no longer of type LoadBalancer has
     // no condition for it.
     if let object, service ?? terminatingService == nil, let failure = finished.failure {
-      step.event = PlannedEvent(
-        regarding: object, type: .warning, reason: "DeleteLoadBalancerFailed", message: failure)
+      step.event = PlannedEvent.warning(object, "DeleteLoadBalancerFailed", failure)
     }
     return ReconcilePlan([step])
   }
@@ -144,18 +143,8 @@ struct CloudBalancerPlanner {
       : .balancerReady("EnsuredLoadBalancer", "the cloud load balancer \(name) exists")
   }
 
-  // MARK: - Finalizer
-
-  private func planAddingFinalizer(_ object: StoredObject) -> ReconcilePlan {
-    var updated = AnyKind.Object(object)
-    updated.metadata.finalizers.append(Self.finalizer)
-    return ReconcilePlan([Step([.update(from: object, to: updated.json)])])
-  }
-
   private func planFinalizerRemoval() -> ReconcilePlan {
     guard let object, object.meta.finalizers.contains(Self.finalizer) else { return .nothing }
-    return ReconcilePlan([
-      Step([.removingFinalizer(object, named: Self.finalizer)], guards: [.absent(key)])
-    ])
+    return .writing(.removingFinalizer(object, named: Self.finalizer), guards: [.absent(key)])
   }
 }

@@ -48,9 +48,7 @@ enum CloudProviderCall: Equatable, Sendable {
     case .failed(let reason): throw Failure(reason: reason)
     case .done where self == .delete: return []
     case .done(let output):
-      guard case .success(let response) = Result(catching: { try JSONValue(parsing: output) }),
-        let entries = response["ingress"]?.array, !entries.isEmpty
-      else {
+      guard let entries = try? JSONValue(parsing: output)["ingress"]?.array, !entries.isEmpty else {
         throw Failure(
           reason: #"invalid output; expected JSON such as {"ingress": [{"ip": "192.0.2.7"}]}"#)
       }

@@ -13,7 +13,6 @@ public import ReconcilerKit
 ///     /allocations/balancer/<uid>      CloudBalancerPlanner   runs the provider
 public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.service), .objects(.node), .objects(.configMap), .nodes, .network, .allocations,
   ]
@@ -52,7 +51,7 @@ public struct LoadBalancerReconciler: Reconciler {
       return .nothing
     }
     updated.status.conditions.remove(LoadBalancerService.conditionType)
-    return ReconcilePlan([Step([.updateStatus(from: service, to: updated.json)])])
+    return .writing(.updateStatus(from: service, to: updated.json))
   }
 
   // MARK: - Watched changes

@@ -91,6 +91,11 @@ extension ClusterView {
   }
 }
 
+extension IPAddress {
+  /// The address as an entry of `status.loadBalancer.ingress`.
+  var ingressEntry: CoreV1.LoadBalancerIngress { .init { ($0.ip, $0.ipMode) = ("\(self)", "VIP") } }
+}
+
 extension ObjectKey {
   init(balanced service: ServiceName) {
     self.init(.service, namespace: service.namespace, name: service.name)

@@ -13,24 +13,15 @@ struct NodeAddressAssignment {
     let used = usedPorts
     for port in Self.portKeys(of: service) {
       guard let user = used[port] else { continue }
-      return service.planStatus(
-        [],
-        .balancerFailed(
-          "PortInUse", "port \(port) of the nodes is used by \(user); choose another port"), at: now
-      )
+      let message = "port \(port) of the nodes is used by \(user); choose another port"
+      return service.planStatus([], .balancerFailed("PortInUse", message), at: now)
     }
-    let serving = Set(
-      AddressAnnouncerPlanner.endpoints(of: service.name, in: view).compactMap(\.node))
-    let nodes = view.objects(.node).filter { $0.node?.isReady == true }.compactMap(
-      BalancerNode.init
-    )
-    .filter { !service.isLocal || serving.contains($0.name) }
+    let serving = Set(view.endpoints(of: service.name).compactMap(\.node))
+    let nodes = view.objects(.node).filter { $0.node?.isReady == true }
+      .compactMap(BalancerNode.init).filter { !service.isLocal || serving.contains($0.name) }
     let requestedIP = service.spec.loadBalancerIP
     let addresses = Set(nodes.flatMap(\.addresses)).sorted().filter {
       service.families.contains($0.family) && (requestedIP.isEmpty || IPAddress(requestedIP) == $0)
-    }
-    let ingress = addresses.map { address in
-      CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
     }
     let reasonText =
       "no ready node\(service.isLocal ? " with an endpoint" : "") has \(requestedIP.isEmpty ? "an address" : "its loadBalancerIP")"
@@ -38,7 +29,7 @@ struct NodeAddressAssignment {
       addresses.isEmpty
       ? .balancerPending("NoNodes", reasonText)
       : .balancerReady(Self.reason, "the nodes' own addresses are used")
-    return service.planStatus(ingress, state, at: now)
+    return service.planStatus(addresses.map(\.ingressEntry), state, at: now)
   }
 
   static let reason = "NodeAddresses"

@@ -35,11 +35,8 @@ struct PoolAddressAssignment {
     let claims: [WriteIntent] = records.filter { view.balancerRecord(at: $0.address) == nil }.map {
       .put(.balancer("\($0.address)"), $0.record.json, from: nil)
     }
-    let ingress = addresses.map { address in
-      CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
-    }
-    return service.planStatus(
-      ingress, failures.first?.state ?? readyCondition(of: records), with: claims, at: now)
+    let state = failures.first?.state ?? readyCondition(of: records)
+    return service.planStatus(addresses.map(\.ingressEntry), state, with: claims, at: now)
   }
 
   /// The families to allocate. A PreferDualStack Service gets only those that the pool has.
@@ -72,10 +69,8 @@ struct PoolAddressAssignment {
       throw AllocationFailure("NoPool", "the load balancer pool has no \(family) addresses")
     }
     let seed = CRC32C.checksum(Bytes("\(service.name)"))
-    guard
-      let free = pool.pickFreeAddress(
-        family, seed: seed, isFree: { unavailableReason(to: $0) == nil })
-    else {
+    let free = pool.pickFreeAddress(family, seed: seed) { unavailableReason(to: $0) == nil }
+    guard let free else {
       throw AllocationFailure(
         "PoolExhausted", "every \(family) address in the load balancer pool is in use")
     }

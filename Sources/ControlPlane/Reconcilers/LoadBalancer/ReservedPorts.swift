@@ -40,11 +40,8 @@ public enum ReservedPorts {
     for node in view.objects(.node) {
       users["\(CoreV1.Node(node).status.daemonEndpoints.kubeletEndpoint.Port)/TCP"] =
         "the node agent"
-      guard
-        let record = NodeIngressRecords.storedRecords(for: node.meta.name, in: view).first?.record
-      else {
-        continue
-      }
+      let stored = NodeIngressRecords.storedRecords(for: node.meta.name, in: view)
+      guard let record = stored.first?.record else { continue }
       let ports = IngressRecord(.object(record.json)).ports
       for port in [ports.http, ports.https] { users["\(port)/TCP"] = "the ingress controller" }
     }

@@ -12,7 +12,6 @@ import Schemas
 /// is terminating. A namespace only counts as empty in a view that has reached that revision.
 public struct NamespaceReconciler: Reconciler {
   public let name = "namespace"
-  public let electsLeader = true
   public let collections: [KeyCollection]
 
   static let deletionsPerPlanMax = 500
@@ -104,8 +103,7 @@ public struct NamespaceReconciler: Reconciler {
     for condition in remaining.conditions {
       updated.status.conditions.set(condition, at: context.now)
     }
-    if namespace.isEquivalent(to: updated.json) { return .nothing }
-    return ReconcilePlan([Step([.updateStatus(from: namespace, to: updated.json)])])
+    return ReconcilePlan(.statusUpdate(of: namespace, to: updated.json))
   }
 
   /// Deletes pods first, and other objects after them, so that nothing that a pod depends on is
@@ -122,7 +120,7 @@ public struct NamespaceReconciler: Reconciler {
     for kind in kinds {
       for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {
         if steps.count == Self.deletionsPerPlanMax { return steps }
-        steps.append(Step([.delete(object, DeleteOptions())]))
+        steps.append(Step([.delete(object)]))
       }
     }
     return steps
@@ -135,7 +133,7 @@ public struct NamespaceReconciler: Reconciler {
     let finalizers = updated.spec.finalizers
     guard finalizers.contains(finalizer) else {
       let isHeld = !finalizers.isEmpty || !namespace.meta.finalizers.isEmpty
-      return isHeld ? nil : Step([.delete(namespace, DeleteOptions())])
+      return isHeld ? nil : Step([.delete(namespace)])
     }
     updated.spec.finalizers = finalizers.filter { $0 != finalizer }
     return Step([.update(from: namespace, to: updated.json)])

@@ -10,7 +10,6 @@ public import Registry
 /// another Service has its name or address.
 public struct DNSServiceReconciler: Reconciler {
   public let name = "kube-dns-service"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.namespace), .objects(.service), .allocations,
   ]
@@ -49,6 +48,6 @@ public struct DNSServiceReconciler: Reconciler {
     service.spec.ports = [("dns", "UDP"), ("dns-tcp", "TCP")].map { name, transport in
       CoreV1.ServicePort { ($0.name, $0.port, $0.protocol) = (name, 53, transport) }
     }
-    return ReconcilePlan([Step([.create(.service, service.json)])])
+    return .writing(.create(.service, service.json))
   }
 }

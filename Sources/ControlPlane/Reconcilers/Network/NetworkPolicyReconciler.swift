@@ -12,7 +12,6 @@ public import ReconcilerKit
 /// after the records of all pods, and removes those records after the last policy is deleted.
 public struct NetworkPolicyReconciler: Reconciler {
   public let name = "network-policy"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.networkPolicy), .objects(.pod), .objects(.namespace), .objects(.node), .network,
     .nodes,
@@ -166,7 +165,7 @@ public struct NetworkPolicyReconciler: Reconciler {
       let text = value["warning"]?.string, text != old?.json["warning"]?.string,
       let policy = view[ObjectKey(.networkPolicy, namespace: namespace, name: name)]
     else { return nil }
-    return PlannedEvent(regarding: policy, type: .warning, reason: "NotEnforced", message: text)
+    return .warning(policy, "NotEnforced", text)
   }
 }
 

@@ -10,15 +10,12 @@ public import ReconcilerKit
 /// fields, so other changes cause no write and wake no proxy.
 public struct NetworkRecordReconciler: Reconciler {
   public let name = "network"
-  public let electsLeader = true
   public let collections: [KeyCollection]
 
   /// `kinds` lists the kinds that can exist in the cluster.
   public init(kinds: [Kind] = Kind.all) {
-    collections =
-      .collections([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [
-        .network
-      ]
+    let optional = kinds.filter { $0 == .serviceCIDR }
+    collections = .collections([.service, .endpointSlice, .node] + optional) + [.network]
   }
 
   public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
@@ -46,10 +43,10 @@ public struct NetworkRecordReconciler: Reconciler {
       desired = .node(name, record)
     }
     guard let desired, desired.key == key, let value = desired.value else {
-      return existing.map { ReconcilePlan([Step([.remove($0)])]) } ?? .nothing
+      return existing.map { ReconcilePlan.writing(.remove($0)) } ?? .nothing
     }
     guard value != existing?.value else { return .nothing }
-    return ReconcilePlan([Step([.putRecord(key, value, from: existing)])])
+    return .writing(.putRecord(key, value, from: existing))
   }
 
   private static func networkRecord(of object: StoredObject) -> NetworkChange? {

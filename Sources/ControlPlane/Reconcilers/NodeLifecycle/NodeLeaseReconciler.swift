@@ -9,7 +9,6 @@ public import ReconcilerKit
 /// API servers fill in `renewTime` in responses. Leases that a kubelet renews are not modified.
 public struct NodeLeaseReconciler: Reconciler {
   public let name = "node-lease"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.lease), .objects(.namespace), .objects(.node), .nodes,
   ]
@@ -32,11 +31,7 @@ public struct NodeLeaseReconciler: Reconciler {
     case .object(let key)
     where key.kind == .namespace && key.name == ClusterView.nodeLeaseNamespace:
       old == nil ? view.objects(.node).map { .key($0.key) } : []
-    case .object, .desiredPod, .grant, .actualPod, .candidate, .policy, .balancer, .allocation,
-      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
-      .desiredVolume, .actualVolume, .record,
-      .drain, nil:
-      []
+    default: []
     }
   }
 
@@ -50,14 +45,14 @@ public struct NodeLeaseReconciler: Reconciler {
     else { return .nothing }
     let guards: [Guard] = [.exists(node), .exists(heartbeat)]
     guard let lease = view[NodeLiveness.leaseKey(of: key.name)] else {
-      return ReconcilePlan([Step([.create(.lease, Self.makeLease(of: node))], guards: guards)])
+      return .writing(.create(.lease, Self.makeLease(of: node)), guards: guards)
     }
     // Remove `renewTime`. A client that reads the Lease and writes it back also stores the time
     // that the API server filled in.
     var updated = CoordinationV1.Lease(lease)
     guard updated.spec.renewTime != nil, !lease.meta.isBeingDeleted else { return .nothing }
     updated.spec.renewTime = nil
-    return ReconcilePlan([Step([.update(from: lease, to: updated.json)], guards: guards)])
+    return .writing(.update(from: lease, to: updated.json), guards: guards)
   }
 
   private static func makeLease(of node: StoredObject) -> JSONObject {

@@ -14,7 +14,6 @@ public import ReconcilerKit
 /// registered by a kubelet, and its Lease is checked instead (`NodeLiveness`).
 public struct NodeLifecycleReconciler: Reconciler {
   public let name = "node-lifecycle"
-  public let electsLeader = true
   public let eventSource = "node-controller"
   public let collections: [KeyCollection] = [
     .objects(.lease), .objects(.node), .objects(.pod), .nodes,
@@ -49,10 +48,7 @@ public struct NodeLifecycleReconciler: Reconciler {
       // The reports of deleted nodes must be removed.
       return view[Self.nodeKey(of: node)] == nil ? [.object(Self.nodeKey(of: node))] : []
     case .actualProxy(let node): return [.object(Self.nodeKey(of: node))]
-    case .object, .desiredPod, .grant, .candidate, .policy, .balancer, .allocation, .record, .drain,
-      .desiredVolume,
-      .actualVolume, .actualBalancer, .desiredIngress, .actualIngress:
-      return []
+    default: return []
     }
   }
 
@@ -101,10 +97,10 @@ public struct NodeLifecycleReconciler: Reconciler {
     if let step = step ?? ProxyCondition(of: node, in: view, now: context.now).step {
       return ReconcilePlan([step])
     }
-    var eviction = TaintEviction(node: node, liveness: session, now: context.now)
-    eviction.plantedBug = context.plantedBug
+    let eviction = TaintEviction(
+      node: node, liveness: session, now: context.now, plantedBug: context.plantedBug)
     var plan = eviction.plan(for: view.pods(onNode: key.name), in: view)
-    if let wait = session.requeueAfter { plan.requeueAfter = min(plan.requeueAfter ?? wait, wait) }
+    if let wait = session.requeueAfter { plan.requeue(within: wait) }
     return plan
   }
 
@@ -137,9 +133,7 @@ public struct NodeLifecycleReconciler: Reconciler {
     NodeObjectUpdate.setPodRanges(of: &node.spec, reportedBy: report)
     // As with NodeRestriction, a node can set its taints only when its Node is created.
     node.spec.taints = reported.spec.taints
-    return ReconcilePlan([
-      Step([.create(.node, node.json)], guards: [.unchanged(report), .exists(heartbeat)])
-    ])
+    return .writing(.create(.node, node.json), guards: [.unchanged(report), .exists(heartbeat)])
   }
 
   /// Removes the reports of a Node that was deleted while its agent is unresponsive. If the agent
@@ -149,11 +143,7 @@ public struct NodeLifecycleReconciler: Reconciler {
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in
       switch entry.key {
       case .actualNode, .actualPod: Step([.remove(entry)], guards: guards)
-      case .object, .desiredPod, .grant, .heartbeat, .candidate, .policy, .balancer, .allocation,
-        .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
-        .desiredVolume, .actualVolume, .record,
-        .drain:
-        nil
+      default: nil
       }
     }
     return ReconcilePlan(steps, order: .independent)

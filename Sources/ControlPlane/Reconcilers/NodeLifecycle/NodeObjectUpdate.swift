@@ -109,7 +109,7 @@ struct NodeObjectUpdate {
       if old == "True", new == "False" { reasons.append(endReason) }
     }
     return reasons.first.map {
-      PlannedEvent(regarding: node, reason: $0, message: "Node \(name) status is now: \($0)")
+      PlannedEvent.normal(node, $0, "Node \(name) status is now: \($0)")
     }
   }
 
@@ -165,9 +165,9 @@ struct NodeObjectUpdate {
   }
 
   /// Returns the kubelet's reason and message for a condition (nodestatus setters).
-  private static func defaultReason(_ type: String, isTrue: Bool) -> (
-    reason: String, message: String
-  )? {
+  private static func defaultReason(_ type: String, isTrue: Bool)
+    -> (reason: String, message: String)?
+  {
     switch (type, isTrue) {
     case ("Ready", true): ("KubeletReady", "kubelet is posting ready status")
     case ("Ready", false): ("KubeletNotReady", "kubelet is not ready")

@@ -64,7 +64,7 @@ struct ProxyCondition {
   private func changeEvent(since previousMessage: String) -> PlannedEvent? {
     for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
     where !previousMessage.contains(text) {
-      return PlannedEvent(regarding: node, type: .warning, reason: reason, message: text)
+      return .warning(node, reason, text)
     }
     return nil
   }

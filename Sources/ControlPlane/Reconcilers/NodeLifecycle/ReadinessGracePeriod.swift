@@ -27,15 +27,13 @@ enum ReadinessGracePeriod {
       $0.key == "node.kubernetes.io/unreachable" && $0.effect == .noExecute
     }
     if let tainted = taint?.timeAdded {
-      let followsDisruption = tainted > TaintEviction.time(unreachableSince, plus: detectionSeconds)
-      return TaintEviction.time(
-        tainted, plus: followsDisruption ? reconnectSeconds : detectionSeconds)
+      let followsDisruption = tainted > unreachableSince.adding(seconds: detectionSeconds)
+      return tainted.adding(seconds: followsDisruption ? reconnectSeconds : detectionSeconds)
     }
     let othersReadySince = view.objects(.node)
       .filter { $0.node?.isReady == true && !NodeLiveness.isKnownUnresponsive($0, in: view) }
       .compactMap(lastReadyTransitionTime(of:)).min()
-    return TaintEviction.time(
-      max(unreachableSince, othersReadySince ?? now), plus: disruptionSeconds)
+    return max(unreachableSince, othersReadySince ?? now).adding(seconds: disruptionSeconds)
   }
 
   private static func lastReadyTransitionTime(of node: StoredObject) -> WallTime? {

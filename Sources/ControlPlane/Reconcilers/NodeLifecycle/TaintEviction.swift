@@ -8,15 +8,9 @@ import ReconcilerKit
 /// controllers).
 struct TaintEviction {
   let node: StoredObject
-  private let liveness: NodeLiveness
+  let liveness: NodeLiveness
   let now: WallTime
-  var plantedBug: PlantedBug?
-
-  init(node: StoredObject, liveness: NodeLiveness, now: WallTime) {
-    self.node = node
-    self.liveness = liveness
-    self.now = now
-  }
+  let plantedBug: PlantedBug?
 
   private var isUnresponsive: Bool { !liveness.isResponsive }
 
@@ -37,15 +31,13 @@ struct TaintEviction {
           plan.steps.append(evictionStep(pod))
           continue
         }
-        let wait = cappedDelay(until: evictionTime)
-        plan.requeueAfter = min(plan.requeueAfter ?? wait, wait)
+        plan.requeue(within: cappedDelay(until: evictionTime))
       }
       guard let graceEnd, info.isReady else { continue }
       if graceEnd <= now {
         plan.steps.append(markNotReadyStep(pod))
       } else {
-        let wait = cappedDelay(until: graceEnd)
-        plan.requeueAfter = min(plan.requeueAfter ?? wait, wait)
+        plan.requeue(within: cappedDelay(until: graceEnd))
       }
     }
     return plan
@@ -63,34 +55,18 @@ struct TaintEviction {
     -> WallTime?
   {
     if plantedBug.is(.slowNodeReplaced), !taints.isEmpty { return now }
-    var earliest: WallTime?
-    for taint in taints {
+    return taints.compactMap { taint -> WallTime? in
       // Only the first toleration that matches counts (core/v1/helper GetMatchingTolerations).
-      let toleration = requirements.tolerations.first { $0.tolerates(taint) }
-      let evictionTime: WallTime
-      if toleration == nil {
-        evictionTime = now
-      } else if let seconds = toleration?.seconds {
-        evictionTime = Self.time(tolerationStart(taint, pod), plus: seconds)
-      } else {
-        continue
-      }
-      earliest = min(earliest ?? evictionTime, evictionTime)
-    }
-    return earliest
+      guard let toleration = requirements.tolerations.first(where: { $0.tolerates(taint) })
+      else { return now }
+      return toleration.seconds.map { tolerationStart(taint, pod).adding(seconds: max(0, $0)) }
+    }.min()
   }
 
   /// A toleration starts when the taint was added, or when the pod was bound if that was later.
   private func tolerationStart(_ taint: Taint, _ pod: StoredObject) -> WallTime {
     let bound = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.lastTransitionTime
     return max(taint.timeAdded ?? now, bound ?? taint.timeAdded ?? now)
-  }
-
-  /// Adds seconds, saturating at 64 bits. A negative number counts as 0.
-  static func time(_ start: WallTime, plus seconds: Int64) -> WallTime {
-    let (product, overflow) = max(0, seconds).multipliedReportingOverflow(by: 1000)
-    let (sum, sumOverflow) = start.milliseconds.addingReportingOverflow(product)
-    return WallTime(milliseconds: overflow || sumOverflow ? .max : sum)
   }
 
   /// Guards that the Node is unchanged and still unresponsive, so that a recovered node keeps its
@@ -100,15 +76,12 @@ struct TaintEviction {
   }
 
   private func evictionStep(_ pod: StoredObject) -> Step {
-    let podName = "\(pod.objectKey?.namespace ?? "")/\(pod.objectKey?.name ?? "")"
     var options = DeleteOptions()
     options.disruption = PodDisruptionReason(
       reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint")
     return Step(
       [.delete(pod, options)], guards: guards,
-      event: PlannedEvent(
-        regarding: pod, reason: "TaintManagerEviction",
-        message: "Marking for deletion Pod \(podName)"))
+      event: .normal(pod, "TaintManagerEviction", "Marking for deletion Pod \(pod.qualifiedName)"))
   }
 
   private func markNotReadyStep(_ pod: StoredObject) -> Step {
@@ -119,7 +92,6 @@ struct TaintEviction {
     }
     return Step(
       [.updateStatus(from: pod, to: changed.json)], guards: liveness.guards,
-      event: PlannedEvent(
-        regarding: pod, type: .warning, reason: "NodeNotReady", message: "Node is not ready"))
+      event: .warning(pod, "NodeNotReady", "Node is not ready"))
   }
 }

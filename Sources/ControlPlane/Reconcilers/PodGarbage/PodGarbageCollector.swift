@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// (kube-controller-manager's pod garbage collector).
 public struct PodGarbageCollector: Reconciler {
   public let name = "pod-garbage"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.pod), .objects(.node), .nodes]
 
   /// Above this number, terminated pods are deleted, oldest first (--terminated-pod-gc-threshold).
@@ -48,11 +47,7 @@ public struct PodGarbageCollector: Reconciler {
     case .actualNode(let node):
       let requests = NodeLifecycleReconciler.requestsRegistration
       return old.map(requests) != new.map(requests) ? Self.podKeys(of: node, in: view) : []
-    case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer,
-      .allocation,
-      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
-      .record, .drain:
-      return []
+    default: return []
     }
   }
 
@@ -112,7 +107,7 @@ public struct PodGarbageCollector: Reconciler {
       .absent(.object(ObjectKey(.node, name: node))),
       view[.actualNode(node)].map(Guard.unchanged) ?? .absent(.actualNode(node)),
     ]
-    guard let since = Self.disruptionTargetTime(pod) else {
+    guard let since = Self.disruptionTargetCondition(pod)?.lastTransitionTime else {
       return ReconcilePlan([Self.setDisruptionTargetStep(pod, true, now, guards)])
     }
     let (age, overflow) = now.milliseconds.subtractingReportingOverflow(since.milliseconds)
@@ -132,7 +127,7 @@ public struct PodGarbageCollector: Reconciler {
     guard pod.pod?.isTerminal == false else { return .nothing }
     var failed = CoreV1.Pod(pod)
     failed.status.phase = "Failed"
-    return ReconcilePlan([Step([.updateStatus(from: pod, to: failed.json)], guards: guards)])
+    return .writing(.updateStatus(from: pod, to: failed.json), guards: guards)
   }
 
   private static func forceDeleteStep(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {
@@ -152,10 +147,6 @@ public struct PodGarbageCollector: Reconciler {
 
   private static func isDisruptionTarget(_ pod: StoredObject) -> Bool {
     disruptionTargetCondition(pod) != nil
-  }
-
-  private static func disruptionTargetTime(_ pod: StoredObject) -> WallTime? {
-    disruptionTargetCondition(pod)?.lastTransitionTime
   }
 
   private static func setDisruptionTargetStep(
@@ -179,11 +170,10 @@ public struct PodGarbageCollector: Reconciler {
     let surplus = terminated.count - terminatedPodsMax
     guard surplus > 0 else { return .nothing }
     let never = WallTime(milliseconds: .min)
-    let oldest = terminated.enumerated().sorted { left, right in
-      let (first, second) = (
-        left.element.meta.creationTime ?? never, right.element.meta.creationTime ?? never
+    let oldest = terminated.enumerated().sorted {
+      ($0.element.meta.creationTime ?? never, $0.offset) < (
+        $1.element.meta.creationTime ?? never, $1.offset
       )
-      return first == second ? left.offset < right.offset : first < second
     }
     let steps = oldest.prefix(min(surplus, Self.removalsMax)).map {
       Self.forceDeleteStep($0.element)

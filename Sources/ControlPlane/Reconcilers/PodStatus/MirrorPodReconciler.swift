@@ -68,9 +68,7 @@ public struct MirrorPodReconciler: Reconciler {
     }
     guard let report, manifest != nil, !mirror.meta.isBeingDeleted else {
       if mirror.meta.isBeingDeleted, !mirror.meta.finalizers.isEmpty { return .nothing }
-      return ReconcilePlan([
-        Step([.delete(mirror, DeleteOptions(gracePeriodSeconds: 0))], guards: reportGuards)
-      ])
+      return .writing(.delete(mirror, DeleteOptions(gracePeriodSeconds: 0)), guards: reportGuards)
     }
     return PodStatusReconciler.planStatusMerge(
       report, into: mirror, on: node, in: view, now: context.now)
@@ -102,7 +100,7 @@ public struct MirrorPodReconciler: Reconciler {
     pod.spec = manifest.spec
     pod.spec.nodeName = node
     pod.spec.tolerations.append(.init { ($0.operator, $0.effect) = ("Exists", "NoExecute") })
-    return ReconcilePlan([Step([.create(.pod, pod.json)], guards: guards)])
+    return .writing(.create(.pod, pod.json), guards: guards)
   }
 
   /// Whether a spec refers to no API objects. A node may read the objects that its pods refer to,

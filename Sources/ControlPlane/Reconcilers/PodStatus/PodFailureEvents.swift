@@ -64,11 +64,9 @@ struct PodFailureEvents {
     switch status.phase {
     case "Pending": return makeFailureEvent(message, reason: reason)
     case "Failed" where message.hasPrefix(Self.rejectionPrefix):
-      return PlannedEvent(
-        regarding: pod, type: .warning, reason: reason,
-        message: String(message.dropFirst(Self.rejectionPrefix.count)))
+      return .warning(pod, reason, String(message.dropFirst(Self.rejectionPrefix.count)))
     case "Failed" where reason == "DeadlineExceeded":
-      return PlannedEvent(regarding: pod, reason: reason, message: message)
+      return .normal(pod, reason, message)
     default: return nil
     }
   }
@@ -94,9 +92,8 @@ struct PodFailureEvents {
     guard container.imageID.isEmpty else { return nil }
     let key = pod.objectKey
     let podDescription = "\(key?.name ?? "")_\(key?.namespace ?? "")(\(pod.meta.uid))"
-    return PlannedEvent(
-      regarding: pod, type: .warning, reason: "BackOff",
-      message: "Back-off restarting failed container \(name) in pod \(podDescription)")
+    return .warning(
+      pod, "BackOff", "Back-off restarting failed container \(name) in pod \(podDescription)")
   }
 
   private func makeFailureEvent(_ message: String, reason: String) -> PlannedEvent {

@@ -34,10 +34,7 @@ public struct PodStatusReconciler: Reconciler {
       return view.entries(ofNode: node).compactMap { entry in
         if case .actualPod = entry.key { .key(entry.key) } else { nil }
       }
-    case .grant, .actualNode, .candidate, .policy, .balancer, .allocation, .actualProxy,
-      .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
-      .record, .drain:
-      return []
+    default: return []
     }
   }
 
@@ -50,7 +47,7 @@ public struct PodStatusReconciler: Reconciler {
     else { return .nothing }
     if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, Self.hasStopped(report, desired) {
       let removal = WriteIntent.delete(pod, DeleteOptions(gracePeriodSeconds: 0))
-      return ReconcilePlan([Step([removal], guards: [.unchanged(report)])])
+      return .writing(removal, guards: [.unchanged(report)])
     }
     let isCurrent =
       pod.meta.generation != CoreV1.Pod(pod).status.observedGeneration
@@ -86,9 +83,7 @@ public struct PodStatusReconciler: Reconciler {
     let guards: [Guard] = [
       .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
     ]
-    return ReconcilePlan([
-      Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)
-    ])
+    return .writing(.updateStatus(from: pod, to: updated.json), guards: guards, event: event)
   }
 
   /// Whether the node has processed the deletion, and no container is running and no volume is

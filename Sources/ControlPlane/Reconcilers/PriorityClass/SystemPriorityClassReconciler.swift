@@ -6,7 +6,6 @@ public import ReconcilerKit
 /// hook bootstrap-system-priority-classes).
 public struct SystemPriorityClassReconciler: Reconciler {
   public let name = "priorityclass"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.priorityClass)]
 
   public init() {}

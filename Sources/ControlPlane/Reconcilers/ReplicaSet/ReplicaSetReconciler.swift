@@ -35,7 +35,9 @@ public struct ReplicaSetReconciler: WorkloadController {
   ) -> ReconcilePlan {
     guard let spec = ReplicaSetSpec(set) else { return .nothing }
     if set.meta.isBeingDeleted {
-      return Self.planTerminatingStatus(set, spec, in: view, now: context.now)
+      // Only the pod counts are updated. No pod is changed.
+      let status = Self.withControlledPodCounts(set, spec, in: view, now: context.now)
+      return ReconcilePlan(.statusUpdate(of: set, to: status.json))
     }
     let claimed = ControllerRefManager(
       .pod, by: set, matching: spec.selector, in: view, where: \.isActivePod)
@@ -50,7 +52,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var pause: Duration?
     if missing > 0 {
-      let all = ControllerRefManager.controlledObjects(.pod, by: set, in: view)
+      let all = view.controlledObjects(.pod, by: set)
       let end = ReplacementBackoff.earliestCreationTime(
         after: all, replicas: Int(spec.replicas), now: context.now)
       pause = end.map { context.cappedDelay(until: $0) }
@@ -69,15 +71,10 @@ public struct ReplicaSetReconciler: WorkloadController {
       }
     }
     // The pods' transactions compare the ReplicaSet, so the status is updated in a later plan.
-    if !steps.isEmpty {
-      return .limitedToBurst(of: steps)
-    }
+    if !steps.isEmpty { return .limitedToBurst(of: steps) }
     let status = Self.withUpdatedStatus(of: set, spec, pods, counts, in: view)
-    if !set.isEquivalent(to: status.json) {
-      steps.append(Step([.updateStatus(from: set, to: status.json)]))
-    }
-    return ReconcilePlan(
-      steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
+    let delay = [counts.nextAvailable, pause].compactMap(\.self).min()
+    return ReconcilePlan(.statusUpdate(of: set, to: status.json), requeueAfter: delay)
   }
 
   /// Reports a rejected pod in the ReplicaFailure condition, which remains until all pods exist.
@@ -87,10 +84,8 @@ public struct ReplicaSetReconciler: WorkloadController {
     guard let set = owner(at: key, in: view), !set.meta.isBeingDeleted,
       let spec = ReplicaSetSpec(set)
     else { return .nothing }
-    let pods = ControllerRefManager.controlledObjects(.pod, by: set, in: view).filter(\.isActivePod)
-    let needsMorePods = pods.count < Int(spec.replicas)
-    let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
-    var updated = Self.withUpdatedStatus(of: set, spec, pods, counts, in: view)
+    var updated = Self.withControlledPodCounts(set, spec, in: view, now: context.now)
+    let needsMorePods = updated.status.replicas < spec.replicas
     var conditions = AppsV1.ReplicaSet(set).status.conditions
     var event: PlannedEvent?
     // Only the first failure is reported.
@@ -101,8 +96,7 @@ public struct ReplicaSetReconciler: WorkloadController {
       event = warning
     }
     updated.status.conditions = conditions
-    if set.isEquivalent(to: updated.json) { return .nothing }
-    return ReconcilePlan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
+    return ReconcilePlan(.statusUpdate(of: set, to: updated.json, event: event))
   }
 
   /// The condition type apps/v1 ReplicaSetReplicaFailure.
@@ -118,7 +112,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var counts: [String: Int] = [:]
     for set in sets {
-      for pod in ControllerRefManager.controlledObjects(.pod, by: set, in: view)
+      for pod in view.controlledObjects(.pod, by: set)
       where pod.isActivePod {
         if let node = pod.pod?.node, !node.isEmpty { counts[node, default: 0] += 1 }
       }
@@ -128,15 +122,13 @@ public struct ReplicaSetReconciler: WorkloadController {
 
   // MARK: - Status
 
-  /// For a set that is being deleted, updates the pod counts without changing any pod.
-  private static func planTerminatingStatus(
+  /// Returns the set with a status that counts its pods, without adopting or releasing any.
+  private static func withControlledPodCounts(
     _ set: StoredObject, _ spec: ReplicaSetSpec, in view: ClusterView, now: WallTime
-  ) -> ReconcilePlan {
-    let pods = ControllerRefManager.controlledObjects(.pod, by: set, in: view).filter(\.isActivePod)
+  ) -> AppsV1.ReplicaSet {
+    let pods = view.controlledObjects(.pod, by: set).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
-    let status = withUpdatedStatus(of: set, spec, pods, counts, in: view).json
-    return set.isEquivalent(to: status)
-      ? .nothing : ReconcilePlan([Step([.updateStatus(from: set, to: status)])])
+    return withUpdatedStatus(of: set, spec, pods, counts, in: view)
   }
 
   private static func withUpdatedStatus(
@@ -155,7 +147,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     status.readyReplicas = Int64(counts.ready)
     status.availableReplicas = Int64(counts.available)
     if set.objectKey?.kind == .replicaSet {
-      let all = ControllerRefManager.controlledObjects(.pod, by: set, in: view)
+      let all = view.controlledObjects(.pod, by: set)
       status.terminatingReplicas = Int64(
         all.count { $0.meta.isBeingDeleted && $0.pod?.isTerminal == false })
     }

@@ -13,7 +13,6 @@ public import ReconcilerKit
 /// and fails the compare.
 public struct QuotaReconciler: Reconciler {
   public let name = "resourcequota"
-  public let electsLeader = true
   public let collections: [KeyCollection]
 
   /// Objects of these kinds are counted.
@@ -84,6 +83,6 @@ public struct QuotaReconciler: Reconciler {
     guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else {
       return .nothing
     }
-    return ReconcilePlan([Step([.updateStatus(from: quota, to: counted)])])
+    return .writing(.updateStatus(from: quota, to: counted))
   }
 }

@@ -6,7 +6,6 @@ public import ReconcilerKit
 /// whenever it is deleted.
 public struct ProcessRuntimeClassReconciler: Reconciler {
   public let name = "runtimeclass"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.runtimeClass)]
 
   private static let key = ObjectKey(.runtimeClass, name: "process")
@@ -26,6 +25,6 @@ public struct ProcessRuntimeClassReconciler: Reconciler {
     let runtimeClass = NodeV1.RuntimeClass {
       ($0.metadata.name, $0.handler) = (Self.key.name, "process")
     }
-    return ReconcilePlan([Step([.create(.runtimeClass, runtimeClass.json)])])
+    return .writing(.create(.runtimeClass, runtimeClass.json))
   }
 }

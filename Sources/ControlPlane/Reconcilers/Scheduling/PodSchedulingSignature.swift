@@ -21,9 +21,9 @@ struct PodSchedulingSignature: Hashable {
 
   init(_ pod: StoredObject) {
     let (assigned, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
-    (requirements, podClass, siblings) = (
-      assigned.requirements, assigned.podClass, assigned.siblings
-    )
+    requirements = assigned.requirements
+    podClass = assigned.podClass
+    siblings = assigned.siblings
     priority = assigned.priority
     mayPreempt = spec.preemptionPolicy != "Never"
     scheduler = pod.schedulerName

@@ -14,7 +14,6 @@ public import ReconcilerKit
 public struct Scheduler: Reconciler {
   public var name: String { configuration.electionName }
   public let fieldManager = "kube-scheduler"
-  public let electsLeader = true
   public let eventSource = "default-scheduler"
   public let collections: [KeyCollection]
   let configuration: SchedulerConfiguration

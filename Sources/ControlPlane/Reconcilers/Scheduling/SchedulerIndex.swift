@@ -113,7 +113,7 @@ struct SchedulerIndex: ViewIndex {
         of: pods[0].meta.namespace, now: round.context.now),
         bucket.pods.contains(where: { $0.pod?.resourceClaims.isEmpty == false })
       {
-        plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
+        plan.requeue(within: delay)
         continue
       }
       var failure: UnschedulableVerdict?
@@ -147,7 +147,7 @@ struct SchedulerIndex: ViewIndex {
       } else if let delay = pods.compactMap({
         provisioning.remainingDelay(of: $0, now: round.context.now)
       }).max() {
-        plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
+        plan.requeue(within: delay)
       } else {
         plan.steps += steps
       }
@@ -170,9 +170,8 @@ struct SchedulerIndex: ViewIndex {
     let former = assumedPods
     assumedPods = [:]
     for assumed in current {
-      assumedPods[assumed.assigned.pod.key] = (
-        assumed.assigned, snapshot.nodes[assumed.nodeIndex].name
-      )
+      let node = snapshot.nodes[assumed.nodeIndex].name
+      assumedPods[assumed.assigned.pod.key] = (assumed.assigned, node)
     }
     guard queue.hasUnschedulable else { return }
     for (key, assumed) in assumedPods where former[key]?.node != assumed.node {

@@ -22,9 +22,8 @@ extension SchedulingRound {
     }
     let before = checkpoint
     var (placements, failure) = ([(pod: StoredObject, Placement)](), UnschedulableVerdict?.none)
-    var (failedSignatures, reportSteps) = (
-      [PodSchedulingSignature: UnschedulableVerdict](), [Step]()
-    )
+    var failedSignatures: [PodSchedulingSignature: UnschedulableVerdict] = [:]
+    var reportSteps: [Step] = []
     for pod in pods {
       let signature = PodSchedulingSignature(pod)
       endReservation(of: pod.key)

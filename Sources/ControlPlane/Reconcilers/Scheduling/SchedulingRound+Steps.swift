@@ -29,9 +29,8 @@ extension SchedulingRound {
   private func bindStep(_ pod: StoredObject, to node: NodeState, guards: [Guard]) -> Step {
     Step(
       [.bind(pod: pod, node: node.name)], guards: [.unchanged(node.object)] + guards,
-      event: PlannedEvent(
-        regarding: pod, reason: "Scheduled",
-        message: "Successfully assigned \(pod.qualifiedName) to \(node.name)"))
+      event: .normal(pod, "Scheduled", "Successfully assigned \(pod.qualifiedName) to \(node.name)")
+    )
   }
 
   private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.NodeAndVictims)
@@ -46,9 +45,8 @@ extension SchedulingRound {
       var step = budgets.evictionStep(
         of: victim.pod, options, isForced: choice.isForced, at: context.now)
       step?.guards += [.unchanged(pod), .unchanged(node.object)]
-      step?.event = PlannedEvent(
-        regarding: victim.pod, reason: "Preempted",
-        message: "Preempted by pod \(pod.qualifiedName) on node \(node.name)")
+      step?.event = PlannedEvent.normal(
+        victim.pod, "Preempted", "Preempted by pod \(pod.qualifiedName) on node \(node.name)")
       return step
     }
   }

@@ -48,9 +48,9 @@ struct SchedulingRound {
 
   init(_ view: ClusterView, _ profiles: [String: SchedulerProfile], _ context: PlanContext) {
     (self.view, self.profiles, self.context) = (view, profiles, context)
-    (volumes, devices, budgets) = (
-      VolumeBindingTracker(view), DeviceAllocationTracker(view), DisruptionBudgetTracker(view)
-    )
+    volumes = VolumeBindingTracker(view)
+    devices = DeviceAllocationTracker(view)
+    budgets = DisruptionBudgetTracker(view)
   }
 
   var checkpoint: Checkpoint {
@@ -137,9 +137,8 @@ struct SchedulingRound {
     assume(AssignedPod(pod), at: nodeIndex)
     var (steps, guards, isReady) = ([Step](), [Guard](), true)
     if let claims = filters.volumes {
-      (steps, guards, isReady) = (
-        volumes.reserveVolumes(claims, on: snapshot.nodes[nodeIndex]), claims.guards, claims.isReady
-      )
+      steps = volumes.reserveVolumes(claims, on: snapshot.nodes[nodeIndex])
+      (guards, isReady) = (claims.guards, claims.isReady)
     }
     if let claims = filters.devices {
       steps += devices.reserveDevices(claims, for: pod, on: snapshot.nodes[nodeIndex])
@@ -186,9 +185,7 @@ struct SchedulingRound {
       let isNewNomination = snapshot.nodes[choice.nodeIndex].name != signature.nominatedNode
       return .preempting(choice, isNewNomination ? UnschedulableVerdict(filters, snapshot) : nil)
     case .failure(let failure):
-      let reason: UnschedulableVerdict.PreemptionFailure =
-        failure == .budget ? .budget : .notHelpful
-      return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: reason))
+      return .unschedulable(UnschedulableVerdict(filters, snapshot, preemption: failure))
     }
   }
 }

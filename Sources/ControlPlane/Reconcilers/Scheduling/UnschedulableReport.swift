@@ -50,8 +50,7 @@ struct UnschedulableReport {
     changed.status.conditions.set(
       Condition("PodScheduled", "False", "Unschedulable", verdict.message), at: now)
     changed.status.nominatedNodeName = nominatedNode ?? ""
-    let event = PlannedEvent(
-      regarding: pod, type: .warning, reason: "FailedScheduling", message: verdict.message)
+    let event = PlannedEvent.warning(pod, "FailedScheduling", verdict.message)
     let hasNewReasons = !verdict.hasSameReasons(of: condition?.message ?? "")
     return Step([.updateStatus(from: pod, to: changed.json)], event: hasNewReasons ? event : nil)
   }

@@ -10,7 +10,7 @@ struct UnschedulableVerdict: Equatable {
   /// Each node's reason as JSON, such as `{"nodes":{"n1":"NodeResourcesFit: Insufficient
   /// cpu"},"more":7}`.
   let json: String
-  private(set) var preemption: PreemptionFailure?
+  private(set) var preemption: Preemption.Failure?
 
   private struct NodeRejection {
     let node: String
@@ -21,13 +21,7 @@ struct UnschedulableVerdict: Equatable {
   /// The maximum number of nodes listed, to keep the annotation small.
   static let listedMax = 50
 
-  enum PreemptionFailure: String {
-    case notEligible = "not eligible due to preemptionPolicy=Never"
-    case notHelpful = "evicting lower-priority pods would not help on any node"
-    case budget = "a PodDisruptionBudget protects the lower-priority pods"
-  }
-
-  init(_ filters: NodeFilters, _ snapshot: SchedulerSnapshot, preemption: PreemptionFailure? = nil)
+  init(_ filters: NodeFilters, _ snapshot: SchedulerSnapshot, preemption: Preemption.Failure? = nil)
   {
     let pinned = filters.requirements.pinnedNode.flatMap { snapshot.nodeIndexes[$0] }
     let results = snapshot.nodes.indices.map { index in
@@ -66,9 +60,7 @@ struct UnschedulableVerdict: Equatable {
   private static func summaryMessage(_ results: [NodeRejection]) -> String {
     guard !results.isEmpty else { return "no nodes available to schedule pods" }
     var counts: [FilterFailure: Int] = [:]
-    for result in results {
-      for failure in result.failures { counts[failure, default: 0] += 1 }
-    }
+    for failure in results.lazy.flatMap(\.failures) { counts[failure, default: 0] += 1 }
     let reasons = counts.map { "\($0.value) \($0.key.reason)" }.sorted()
     return "0/\(results.count) nodes are available: \(reasons.joined(separator: ", "))."
   }
@@ -82,7 +74,7 @@ struct UnschedulableVerdict: Equatable {
     var json = JSONObject()
     json["nodes"] = .object(nodes)
     if results.count > listedMax {
-      json["more"] = .number(JSONNumber(Int64(results.count - listedMax)))
+      json["more"] = .number(Int64(results.count - listedMax))
     }
     return json
   }

@@ -7,7 +7,6 @@ public import ReconcilerKit
 /// APIServices are not modified.
 public struct APIServiceReconciler: Reconciler {
   public let name = "apiservice-registration"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.apiService)]
 
   static let label = "kube-aggregator.kubernetes.io/automanaged"

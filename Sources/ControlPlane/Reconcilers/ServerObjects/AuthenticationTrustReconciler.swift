@@ -9,7 +9,6 @@ public import ReconcilerKit
 /// It also lists the certificate and the headers with which the API servers forward user requests.
 public struct AuthenticationTrustReconciler: Reconciler {
   public let name = "cluster-authentication"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.configMap), .objects(.namespace)]
 
   static let key = ObjectKey(
@@ -39,9 +38,7 @@ public struct AuthenticationTrustReconciler: Reconciler {
     guard data != map.data, existing?.meta.isBeingDeleted != true else { return .nothing }
     map.data = data
     let object = map.json
-    return ReconcilePlan([
-      Step([existing.map { .update(from: $0, to: object) } ?? .create(.configMap, object)])
-    ])
+    return .writing(existing.map { .update(from: $0, to: object) } ?? .create(.configMap, object))
   }
 
   /// Entries that others added are preserved.

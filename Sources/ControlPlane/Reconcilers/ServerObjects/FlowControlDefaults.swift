@@ -34,13 +34,11 @@ struct FlowControlDefaults: Sendable {
     byKey = Dictionary(uniqueKeysWithValues: objects.map { ($0.key, $0.object) })
   }
 
-  private static func makeObject(_ name: String, _ spec: JSONObject) -> JSONObject {
-    let annotations = JSONObject([.init(name: autoupdateAnnotation, value: "true")])
-    return JSONObject([
-      .init(
-        name: "metadata", value: ["name": .string(name), "annotations": .object(annotations)]),
-      .init(name: "spec", value: .object(spec)),
-    ])
+  private static func makeObject(_ name: String, _ spec: JSONValue) -> JSONObject {
+    var object = JSONObject()
+    object["metadata"] = ["name": .string(name), "annotations": [autoupdateAnnotation: "true"]]
+    object["spec"] = spec
+    return object
   }
 
   private static func parseNumber(_ text: String) -> JSONValue {
@@ -53,12 +51,7 @@ struct FlowControlDefaults: Sendable {
     bounds["nominalConcurrencyShares"] = parseNumber(tokens[3])
     bounds["lendablePercent"] = parseNumber(tokens[4])
     guard tokens[2] == "Limited" else {
-      return makeObject(
-        tokens[1],
-        JSONObject([
-          .init(name: "type", value: .string(tokens[2])),
-          .init(name: "exempt", value: .object(bounds)),
-        ]))
+      return makeObject(tokens[1], ["type": .string(tokens[2]), "exempt": .object(bounds)])
     }
     bounds["limitResponse"] = ["type": "Reject"]
     if tokens.count > 5 {
@@ -70,11 +63,7 @@ struct FlowControlDefaults: Sendable {
         ],
       ]
     }
-    return makeObject(
-      tokens[1],
-      JSONObject([
-        .init(name: "type", value: "Limited"), .init(name: "limited", value: .object(bounds)),
-      ]))
+    return makeObject(tokens[1], ["type": "Limited", "limited": .object(bounds)])
   }
 
   private static func parseFlowSchema(_ tokens: [String]) -> JSONObject {
@@ -82,7 +71,7 @@ struct FlowControlDefaults: Sendable {
     spec["priorityLevelConfiguration"] = ["name": .string(tokens[2])]
     spec["matchingPrecedence"] = parseNumber(tokens[3])
     if tokens.count > 4 { spec["distinguisherMethod"] = ["type": .string(tokens[4])] }
-    return makeObject(tokens[1], spec)
+    return makeObject(tokens[1], .object(spec))
   }
 
   /// Adds one line to the schema's only rule.

@@ -9,7 +9,6 @@ public import ReconcilerKit
 /// The API servers use these objects to divide their concurrency among requests.
 public struct FlowControlReconciler: Reconciler {
   public let name = "flow-control"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.flowSchema), .objects(.priorityLevel)]
 
   /// The objects whose specs cannot be overridden, because some requests would then match nothing.
@@ -38,7 +37,7 @@ public struct FlowControlReconciler: Reconciler {
     case .key(.object(let key)):
       let desired = FlowControlDefaults.kubernetes[key]
       guard let existing = view[key] else {
-        return desired.map { ReconcilePlan([Step([.create(key.kind, $0)])]) } ?? .nothing
+        return desired.map { ReconcilePlan.writing(.create(key.kind, $0)) } ?? .nothing
       }
       if let desired, let step = Self.restoreStep(of: existing, to: desired) {
         return ReconcilePlan([step])
@@ -86,6 +85,6 @@ public struct FlowControlReconciler: Reconciler {
         "Dangling", exists ? "False" : "True", exists ? "Found" : "NotFound",
         text + (exists ? "and it exists" : "but there is no such object")), at: context.now)
     if updated.json == schema.json { return .nothing }
-    return ReconcilePlan([Step([.updateStatus(from: schema, to: updated.json)])])
+    return .writing(.updateStatus(from: schema, to: updated.json))
   }
 }

@@ -12,7 +12,6 @@ public import Registry
 /// that family for Services.
 public struct ServiceAddressReconciler: Reconciler {
   public let name = "service-address"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.ipAddress), .objects(.service), .objects(.serviceCIDR), .allocations,
   ]
@@ -42,11 +41,7 @@ public struct ServiceAddressReconciler: Reconciler {
     case .allocation(.clusterAddress, let address):
       [.object(ObjectKey(.ipAddress, name: address))]
     case .object(let key) where key == Self.range || key.kind == .ipAddress: [.object(key)]
-    case .object, .desiredPod, .grant, .actualPod, .actualNode, .heartbeat, .candidate, .policy,
-      .balancer,
-      .allocation, .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
-      .actualVolume, .record, .drain, nil:
-      []
+    default: []
     }
   }
 
@@ -72,7 +67,7 @@ public struct ServiceAddressReconciler: Reconciler {
     guard view.syncedRevision >= allocation.modRevision else {
       return .waiting(for: allocation.modRevision)
     }
-    return ReconcilePlan([Step([.remove(allocation)], guards: [.absent(service)])])
+    return .writing(.remove(allocation), guards: [.absent(service)])
   }
 
   private static func missingServiceKey(of allocation: StoredObject, in view: ClusterView)
@@ -93,7 +88,7 @@ public struct ServiceAddressReconciler: Reconciler {
       let range = NetworkingV1.ServiceCIDR {
         ($0.metadata.name, $0.spec.cidrs) = (Self.range.name, networks)
       }
-      return ReconcilePlan([Step([.create(.serviceCIDR, range.json)])])
+      return .writing(.create(.serviceCIDR, range.json))
     }
     guard !existing.meta.isBeingDeleted else { return .nothing }
     var updated = NetworkingV1.ServiceCIDR(existing)
@@ -101,12 +96,11 @@ public struct ServiceAddressReconciler: Reconciler {
     let listed = updated.spec.cidrs
     if !listed.isEmpty, listed.count < networks.count {
       updated.spec.cidrs += networks.dropFirst(listed.count)
-      return ReconcilePlan([Step([.update(from: existing, to: updated.json)])])
+      return .writing(.update(from: existing, to: updated.json))
     }
     updated.status.conditions.set(
       .init("Ready", "True", "", "Kubernetes Service CIDR is ready"), at: context.now)
-    if existing.isEquivalent(to: updated.json) { return .nothing }
-    return ReconcilePlan([Step([.updateStatus(from: existing, to: updated.json)])])
+    return ReconcilePlan(.statusUpdate(of: existing, to: updated.json))
   }
 
   // MARK: - IPAddress
@@ -119,9 +113,7 @@ public struct ServiceAddressReconciler: Reconciler {
       guard let existing, existing.meta.labels[managerLabel] == manager,
         !existing.meta.isBeingDeleted
       else { return .nothing }
-      return ReconcilePlan([
-        Step([.delete(existing, DeleteOptions())], guards: [.absent(allocation)])
-      ])
+      return .writing(.delete(existing), guards: [.absent(allocation)])
     }
     let parent = NetworkingV1.ParentReference {
       $0.resource = "services"
@@ -135,14 +127,11 @@ public struct ServiceAddressReconciler: Reconciler {
         familyLabel: key.name.contains(":") ? "IPv6" : "IPv4", managerLabel: manager,
       ])
       address.spec.parentRef = parent
-      return ReconcilePlan([Step([.create(.ipAddress, address.json)], guards: [.exists(allocated)])]
-      )
+      return .writing(.create(.ipAddress, address.json), guards: [.exists(allocated)])
     }
     var updated = NetworkingV1.IPAddress(existing)
     guard updated.spec.parentRef != parent, !existing.meta.isBeingDeleted else { return .nothing }
     updated.spec.parentRef = parent
-    return ReconcilePlan([
-      Step([.update(from: existing, to: updated.json)], guards: [.exists(allocated)])
-    ])
+    return .writing(.update(from: existing, to: updated.json), guards: [.exists(allocated)])
   }
 }

@@ -8,7 +8,6 @@ import Registry
 /// has an address that no other ServiceCIDR contains.
 public struct ServiceCIDRReconciler: Reconciler {
   public let name = "service-cidr"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.serviceCIDR), .objects(.node), .allocations]
 
   static let finalizer = "networking.k8s.io/service-cidr-finalizer"
@@ -37,21 +36,19 @@ public struct ServiceCIDRReconciler: Reconciler {
       }
       guard let address = Self.allocatedAddress(needing: object, in: view) else {
         return isProtected
-          ? ReconcilePlan([Step([.removingFinalizer(object, named: Self.finalizer)])]) : .nothing
+          ? ReconcilePlan.writing(.removingFinalizer(object, named: Self.finalizer)) : .nothing
       }
       ready = Condition(
         "Ready", "False", "Terminating", "a Service still has the address \(address)")
     } else if !isProtected {
-      updated.metadata.finalizers.append(Self.finalizer)
-      return ReconcilePlan([Step([.update(from: object, to: updated.json)])])
+      return .writing(.addingFinalizer(object, named: Self.finalizer))
     } else if !updated.status.conditions.isTrue("Ready"),
       let problem = Self.overlapMessage(with: object, in: view)
     {
       ready = Condition("Ready", "False", "Unusable", problem)
     }
     updated.status.conditions.set(ready, at: context.now)
-    if object.isEquivalent(to: updated.json) { return .nothing }
-    return ReconcilePlan([Step([.updateStatus(from: object, to: updated.json)])])
+    return ReconcilePlan(.statusUpdate(of: object, to: updated.json))
   }
 
   private static func ranges(of object: StoredObject) -> [IPRange] {

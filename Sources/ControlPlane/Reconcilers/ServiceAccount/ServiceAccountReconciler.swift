@@ -6,7 +6,6 @@ public import ReconcilerKit
 /// (kube-controller-manager's serviceaccount controller).
 public struct ServiceAccountReconciler: Reconciler {
   public let name = "serviceaccount"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.namespace), .objects(.serviceAccount)]
 
   public init() {}
@@ -24,7 +23,7 @@ public struct ServiceAccountReconciler: Reconciler {
     guard let namespace = PerNamespaceObject.activeNamespace(key, in: view) else { return .nothing }
     let account = ObjectKey(.serviceAccount, namespace: namespace, name: "default")
     guard view[account] == nil else { return .nothing }
-    return ReconcilePlan([Step([.create(.serviceAccount, account.emptyObject)])])
+    return .writing(.create(.serviceAccount, account.emptyObject))
   }
 }
 
@@ -32,7 +31,6 @@ public struct ServiceAccountReconciler: Reconciler {
 /// server (kube-controller-manager's root-ca-certificate-publisher).
 public struct RootCertificatePublisher: Reconciler {
   public let name = "root-ca-certificate-publisher"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.namespace), .objects(.configMap)]
 
   private static let configMapName = PodConfigSources.rootCertificates
@@ -70,9 +68,9 @@ public struct RootCertificatePublisher: Reconciler {
       map.metadata.annotations[Self.descriptionAnnotation] = Self.descriptionText
     }
     let object = map.json
-    guard let old else { return ReconcilePlan([Step([.create(.configMap, object)])]) }
+    guard let old else { return .writing(.create(.configMap, object)) }
     guard object != old.json, !old.meta.isBeingDeleted else { return .nothing }
-    return ReconcilePlan([Step([.update(from: old, to: object)])])
+    return .writing(.update(from: old, to: object))
   }
 }
 

@@ -7,7 +7,6 @@ public import ReconcilerKit
 /// with its service account (kube-controller-manager's token controller).
 public struct TokenSecretReconciler: Reconciler {
   public let name = "serviceaccount-token"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.event), .objects(.secret), .objects(.serviceAccount),
   ]
@@ -49,7 +48,7 @@ public struct TokenSecretReconciler: Reconciler {
     if let uid = secret.meta.annotations[Self.uidAnnotation], !uid.isEmpty, uid != account?.meta.uid
     {
       guard !view.isUnreadable(.object(owner)) else { return .nothing }
-      return ReconcilePlan([Step([.delete(secret, DeleteOptions())], guards: guards)])
+      return .writing(.delete(secret), guards: guards)
     }
     // Do not delete the Secret yet, because the account may be in a later manifest of the same
     // `kubectl apply`.
@@ -68,6 +67,6 @@ public struct TokenSecretReconciler: Reconciler {
     updated.data["namespace"] = Base64.encode(Bytes(secret.meta.namespace))
     updated.metadata.annotations[Self.uidAnnotation] = account.meta.uid
     return secret.isEquivalent(to: updated.json)
-      ? .nothing : ReconcilePlan([Step([.update(from: secret, to: updated.json)], guards: guards)])
+      ? .nothing : ReconcilePlan.writing(.update(from: secret, to: updated.json), guards: guards)
   }
 }

@@ -57,7 +57,7 @@ struct StatefulSetClaims {
         "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
       return Step(
         [.create(.persistentVolumeClaim, claim.json)], guards: [.unchanged(statefulSet)],
-        event: PlannedEvent(regarding: statefulSet, reason: "SuccessfulCreate", message: message))
+        event: .normal(statefulSet, "SuccessfulCreate", message))
     }
   }
 
@@ -65,8 +65,7 @@ struct StatefulSetClaims {
   /// so that a change to `Retain` also protects them.
   func ownerUpdateSteps() -> [Step] {
     guard !templates.isEmpty else { return [] }
-    let owned = ControllerRefManager.controlledObjects(
-      .persistentVolumeClaim, by: statefulSet, in: view)
+    let owned = view.controlledObjects(.persistentVolumeClaim, by: statefulSet)
     let ordinals = Set(owned.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
       members.pods.keys)
     return ordinals.sorted().map(members.identity).flatMap { identity in

@@ -60,9 +60,7 @@ struct StatefulSetReconciler: RevisionedSetController {
       let noun = kind == .persistentVolumeClaim ? "Claim" : kind.name
       event.message =
         "create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
-    case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed, .denied,
-      .awaitsWebhooks, .awaitsConversion, .needsAPIServer:
-      break
+    default: break
     }
     return event
   }

@@ -4,7 +4,6 @@ public import ReconcilerKit
 /// Removes the finalizer of a deleted VolumeAttributesClass once no volume or claim refers to it.
 public struct AttributesClassProtection: Reconciler {
   public let name = "volumeattributesclass-protection"
-  public let electsLeader = true
   public let collections: [KeyCollection] = .collections([
     .persistentVolume, .persistentVolumeClaim, .volumeAttributesClass,
   ])

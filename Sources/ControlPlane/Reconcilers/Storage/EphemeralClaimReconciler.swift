@@ -8,7 +8,6 @@ public import ReconcilerKit
 public struct EphemeralClaimReconciler: Reconciler {
   public let name = "ephemeral-volume"
   public let eventSource = "ephemeral_volume"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.event), .objects(.persistentVolumeClaim), .objects(.pod),
   ]

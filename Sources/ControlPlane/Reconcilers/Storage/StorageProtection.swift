@@ -10,7 +10,6 @@ public import ReconcilerKit
 /// Nodes do not start pods whose claim is terminating, so no new user can appear in the meantime.
 public struct StorageProtection: Reconciler {
   public let name = "storage-protection"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.persistentVolume), .objects(.persistentVolumeClaim), .objects(.pod),
   ]
@@ -77,6 +76,6 @@ public struct StorageProtection: Reconciler {
     guard view.syncedRevision >= object.modRevision else {
       return .waiting(for: object.modRevision)
     }
-    return ReconcilePlan([Step([.removingFinalizer(object, named: finalizer)])])
+    return .writing(.removingFinalizer(object, named: finalizer))
   }
 }

@@ -90,11 +90,10 @@ extension Explainer {
     }
     guard let storage, !hasMatch else { return unbound }
     guard storage.provisioner == LocalProvisioner.identity else {
+      let failure = newestWarningMessage(about: claim.object, reasons: ["ProvisioningFailed"])
       return Explanation(
         "the provisioner \(storage.provisioner) has not created a volume for it"
-          + (newestWarningMessage(about: claim.object, reasons: ["ProvisioningFailed"]).map {
-            ": \($0)"
-          } ?? ""),
+          + (failure.map { ": \($0)" } ?? ""),
         suggestion: "start that provisioner, or use a StorageClass with the provisioner "
           + LocalProvisioner.identity)
     }

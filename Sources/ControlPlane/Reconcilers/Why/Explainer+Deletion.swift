@@ -51,10 +51,8 @@ extension Explainer {
         ?? Explanation(
           "node/\(node) is stopping it, with a grace period of \(grace)s", suggestion: suggestion)
     }
-    if let use = finalizers.lazy.compactMap({
-      explainFinalizerWait(of: object, by: $0, visited: visited)
-    }).first {
-      return use
+    for finalizer in finalizers {
+      if let use = explainFinalizerWait(of: object, by: finalizer, visited: visited) { return use }
     }
     let foreign = CoreV1.Namespace(object).spec.finalizers
     if kind == .namespace, let name = foreign.first(where: { $0 != "kubernetes" }) {

@@ -92,13 +92,9 @@ extension Explainer {
 
   /// Explains a pod that would fit on some node, possibly after preemption.
   private func explainSchedulingDelay(of pod: StoredObject) -> Explanation {
-    if let claim = explainUnboundClaim(of: pod, where: { $0.selectedNode != nil }) { return claim }
-    if let notRunning = explainMissingLeader(
-      of: scheduling.electionName, waitingSince: pod.meta.creationTime)
-    {
-      return notRunning
-    }
-    return explainUnboundClaim(of: pod) { _ in true }
+    explainUnboundClaim(of: pod) { $0.selectedNode != nil }
+      ?? explainMissingLeader(of: scheduling.electionName, waitingSince: pod.meta.creationTime)
+      ?? explainUnboundClaim(of: pod) { _ in true }
       ?? Explanation("the scheduler has not assigned it to a node yet")
   }
 
@@ -120,7 +116,7 @@ extension Explainer {
         "preemption on \(node) has not started yet")
     }
     var explanation = Explanation(trial.outcome, trial.blockerSummary)
-    let suggestions = SchedulingSuggestions(trial, in: view, now: now).all
+    let suggestions = SchedulingSuggestions(dryRun: trial, view: view, now: now).all
     if !suggestions.isEmpty {
       explanation.suggestion = "it would fit " + suggestions.prefix(3).joined(separator: ", or ")
     } else if let cause = explainAllNodesFailing(trial) {
@@ -148,8 +144,7 @@ extension Explainer {
       }
     let names = Set(exhausted.map(\.stored.qualifiedName)).sorted().prefix(3).joined(
       separator: ", ")
-    return UnschedulableVerdict.PreemptionFailure.budget.rawValue
-      + (names.isEmpty ? "" : " (\(names))")
+    return Preemption.Failure.budget.rawValue + (names.isEmpty ? "" : " (\(names))")
   }
 
   /// Returns the first node's problem, if every node has one.

@@ -28,10 +28,8 @@ extension Explainer {
 
   func isServing(_ pod: StoredObject) -> Bool {
     guard let info = pod.pod, info.isReady, pod.isActivePod else { return false }
-    return view[ObjectKey(.node, name: info.node)].map {
-      !NodeLiveness.isKnownUnresponsive($0, in: view)
-    }
-      ?? isPartial
+    guard let node = view[ObjectKey(.node, name: info.node)] else { return isPartial }
+    return !NodeLiveness.isKnownUnresponsive(node, in: view)
   }
 
   private func explainFailure(of pod: StoredObject) -> Explanation {

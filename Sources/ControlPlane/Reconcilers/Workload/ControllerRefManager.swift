@@ -18,8 +18,7 @@ struct ControllerRefManager {
     controlled: [StoredObject]? = nil, where isIncluded: (StoredObject) -> Bool = { _ in true }
   ) {
     guard let ownerKey = owner.objectKey, !owner.meta.uid.isEmpty else { return }
-    for object in controlled ?? Self.controlledObjects(kind, by: owner, in: view)
-    where isIncluded(object) {
+    for object in controlled ?? view.controlledObjects(kind, by: owner) where isIncluded(object) {
       if selector.matches(object.meta.labels) {
         owned.append(object)
       } else {
@@ -32,13 +31,8 @@ struct ControllerRefManager {
     where !object.meta.isBeingDeleted && isIncluded(object) {
       adopted.append(object)
       // The guard prevents an adoption by an owner that is being deleted.
-      steps.append(
-        Step(
-          [
-            .update(
-              from: object, to: object.json.addingReference(owner: .controller(owner, ownerKey)))
-          ],
-          guards: [.unchanged(owner)]))
+      let json = object.json.addingReference(owner: .controller(owner, ownerKey))
+      steps.append(Step([.update(from: object, to: json)], guards: [.unchanged(owner)]))
     }
     if !adopted.isEmpty {
       owned += adopted
@@ -46,22 +40,21 @@ struct ControllerRefManager {
     }
   }
 
-  static func controlledObjects(
-    _ kind: Kind, by owner: StoredObject, in view: ClusterView
-  ) -> [StoredObject] {
+}
+
+extension ClusterView {
+  func controlledObjects(_ kind: Kind, by owner: StoredObject) -> [StoredObject] {
     let (namespace, uid) = (owner.objectKey?.namespace, owner.meta.uid)
-    return view.dependents(of: uid).filter { object in
+    return dependents(of: uid).filter { object in
       guard case .object(let key) = object.key else { return false }
       return key.kind == kind && key.namespace == namespace && object.meta.isControlled(by: uid)
     }
   }
 
   /// Returns the controller of an object, if it has this kind and is in the object's namespace.
-  static func controller(
-    of object: StoredObject, _ kind: Kind, in view: ClusterView
-  ) -> StoredObject? {
+  func controller(of object: StoredObject, _ kind: Kind) -> StoredObject? {
     guard let reference = object.meta.controller, reference.kind == kind.name,
-      let owner = view.object(uid: reference.uid), let ownerKey = owner.objectKey,
+      let owner = self.object(uid: reference.uid), let ownerKey = owner.objectKey,
       ownerKey.kind == kind, ownerKey.namespace == object.objectKey?.namespace
     else { return nil }
     return owner

@@ -37,7 +37,7 @@ struct PodControl {
   /// `message` replaces the event's usual text.
   func deleteStep(_ pod: StoredObject, message: String? = nil) -> Step {
     makeStepWithEvent(
-      .delete(pod, DeleteOptions()), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
+      .delete(pod), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
   /// Replaces the steps that would create an object that the owner's selector does not match with
@@ -63,16 +63,14 @@ struct PodControl {
   }
 
   func rejectionEvent(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
-    PlannedEvent(
-      regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
-      message: "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
+    PlannedEvent.warning(
+      owner, creating ? "FailedCreate" : "FailedDelete",
+      "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
   }
 
   private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String) -> Step
   {
-    Step(
-      [intent], guards: [.unchanged(owner)],
-      event: PlannedEvent(regarding: owner, reason: reason, message: message))
+    Step([intent], guards: [.unchanged(owner)], event: .normal(owner, reason, message))
   }
 }
 

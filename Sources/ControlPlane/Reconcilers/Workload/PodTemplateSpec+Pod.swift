@@ -19,10 +19,17 @@ extension CoreV1.PodTemplateSpec {
     meta.finalizers = metadata.finalizers
     meta.ownerReferences = owner.controllerReferences
     return CoreV1.Pod {
-      ($0.apiVersion, $0.kind, $0.metadata, $0.spec) = (
-        Kind.pod.apiVersion, Kind.pod.name, meta, spec
-      )
+      ($0.apiVersion, $0.kind) = (Kind.pod.apiVersion, Kind.pod.name)
+      ($0.metadata, $0.spec) = (meta, spec)
     }
+  }
+}
+
+extension CoreV1.NodeSelectorTerm {
+  /// Creates a term that matches only the node with this name.
+  init(nodeName: String) {
+    self = .empty
+    matchFields = [.init { ($0.key, $0.operator, $0.values) = ("metadata.name", "In", [nodeName]) }]
   }
 }
 

@@ -24,7 +24,6 @@ public protocol WorkloadController: Reconciler {
 }
 
 extension WorkloadController {
-  public var electsLeader: Bool { true }
   public var batchesChanges: Bool { true }
   public var watches: [Kind] { [] }
   public var collections: [KeyCollection] {
@@ -49,7 +48,7 @@ extension WorkloadController {
     var affected: [StoredObject] = []
     if owns.contains(key.kind) {
       affected = [old, new].compactMap {
-        $0.flatMap { ControllerRefManager.controller(of: $0, kind, in: view) }
+        $0.flatMap { view.controller(of: $0, kind) }
       }
       if let new, needsAdoptionCheck(new, after: old) {
         affected += owners(selecting: new, in: view)

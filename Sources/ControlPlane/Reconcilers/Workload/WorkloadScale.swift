@@ -11,6 +11,8 @@ struct WorkloadScale {
   /// Nil if the object has no valid selector.
   let selector: LabelSelector?
 
+  /// The built-in kinds that have a scale subresource.
+  static let kinds: [Kind] = [.deployment, .replicaSet, .replicationController, .statefulSet]
   private static let defaultPath = MemberPath(".spec.replicas")
 
   /// The user-facing reason why a custom object has no scale.

@@ -148,7 +148,7 @@ public struct IngressRoute: Hashable, Sendable {
     }
     if targets != [Target(Backend(json["backend"]))] {
       json["targets"] = .array(
-        targets.map { [.array($0.backend?.names ?? []), .number(JSONNumber($0.weight))] })
+        targets.map { [.array($0.backend?.names ?? []), .number($0.weight)] })
     }
     json["listener"] = listener.map { .string("\($0)") }
     if !conditions.isEmpty { json["conditions"] = .array(conditions.map(\.json)) }

@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+import Objects
 
 /// One step in the handling of a request. A node passes it to the function of the same name in
 /// haproxy's script. If a node does not have that function, the request fails.
@@ -31,7 +32,7 @@ public struct RouteFilter: Hashable, Sendable {
   /// Responds with 403 to the clients outside of the ranges, or to those inside them.
   public static func restrictClients(_ ranges: [IPRange], areAllowed: Bool) -> Self {
     Self(
-      "clients", ["ranges": stringArray(ranges.map(\.description)), "allowed": .bool(areAllowed)])
+      "clients", ["ranges": .strings(ranges.map(\.description)), "allowed": .bool(areAllowed)])
   }
 
   /// Requires the password of one of `IngressPolicy.users`.
@@ -45,13 +46,13 @@ public struct RouteFilter: Hashable, Sendable {
     Self(
       "external_auth",
       [
-        "url": .string(url), "method": .string(method), "headers": stringArray(headers),
+        "url": .string(url), "method": .string(method), "headers": .strings(headers),
         "sign_in": signIn.map(JSONValue.string) ?? .null,
       ])
   }
 
   public static func bodyLimit(bytes: Int64) -> Self {
-    Self("body_limit", .number(JSONNumber(bytes)))
+    Self("body_limit", .number(bytes))
   }
 
   // MARK: - Responses
@@ -62,7 +63,7 @@ public struct RouteFilter: Hashable, Sendable {
     Self(
       "redirect",
       [
-        "location": .string(location), "status": .number(JSONNumber(status)),
+        "location": .string(location), "status": .number(status),
         "path": path.map(JSONValue.string) ?? .null,
       ])
   }
@@ -75,7 +76,7 @@ public struct RouteFilter: Hashable, Sendable {
   public static func cors(origins: [String], headers: [(name: String, value: String)]) -> Self {
     Self(
       "cors",
-      ["origins": stringArray(origins), "headers": .array(headers.map { stringArray([$0, $1]) })])
+      ["origins": .strings(origins), "headers": .array(headers.map { .strings([$0, $1]) })])
   }
 
   // MARK: - Forwarding
@@ -99,7 +100,7 @@ public struct RouteFilter: Hashable, Sendable {
   ) -> Self {
     Self(
       ofResponse ? "response_header" : "request_header",
-      stringArray([edit.rawValue, name.lowercased(), value]))
+      .strings([edit.rawValue, name.lowercased(), value]))
   }
 
   /// Keeps a client on one endpoint. Without a path, the cookie has that of the route.
@@ -114,7 +115,7 @@ public struct RouteFilter: Hashable, Sendable {
 
   /// Limits the time for which an endpoint may be inactive. haproxy's maximum is 24 days.
   public static func timeout(milliseconds: Int64) -> Self {
-    Self("timeout", .number(JSONNumber(min(milliseconds, 2_000_000_000))))
+    Self("timeout", .number(min(milliseconds, 2_000_000_000)))
   }
 
   /// Sets the name that is sent to a TLS backend, and that its certificate must have.
@@ -141,7 +142,4 @@ public struct RouteFilter: Hashable, Sendable {
     text.utf8.count <= 4096 && text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F }
   }
 
-  private static func stringArray(_ texts: [String]) -> JSONValue {
-    .array(texts.map(JSONValue.string))
-  }
 }

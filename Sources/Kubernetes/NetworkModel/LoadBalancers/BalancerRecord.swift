@@ -58,8 +58,7 @@ extension BalancerRecord {
   }
 
   public init?(value: Bytes) {
-    guard case .success(.object(let json)) = Result(catching: { try JSONValue(parsing: value) })
-    else { return nil }
+    guard let json = try? JSONValue(parsing: value).object else { return nil }
     self.init(json)
   }
 
@@ -67,8 +66,8 @@ extension BalancerRecord {
     var json = JSONObject()
     json["namespace"] = .string(service.namespace)
     json["name"] = .string(service.name)
-    json["nodes"] = .array(nodes.map(JSONValue.string))
-    json["term"] = .number(JSONNumber(term))
+    json["nodes"] = .strings(nodes)
+    json["term"] = .number(term)
     return json
   }
 }

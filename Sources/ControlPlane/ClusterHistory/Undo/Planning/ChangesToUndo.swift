@@ -103,17 +103,14 @@ struct ChangesToUndo {
     let reader = reader
     if reader.named != nil { _ = try reader.namedObject() }
     if let id = try reader.integerParameter("id") {
-      return try requireMatchingChanges(
-        "undo with the ID \(id)", index.entries(after: 0, through: until)
-      ) {
+      let found = index.entries(after: 0, through: until).filter {
         reader.undoTag(of: $0)?.id == id
       }
+      return try requireMatchingChanges("undo with the ID \(id)", among: found[...])
     }
     if let revision = try reader.integerParameter("revision") {
       let found = index.entries(after: revision - 1, through: revision)
-      return try requireMatchingChanges("matching change at revision \(revision)", found) { _ in
-        true
-      }
+      return try requireMatchingChanges("matching change at revision \(revision)", among: found)
     }
     guard reader.request["since"] != nil else { return try lastChange() }
     if reader.request["since"].flatMap({ Int64($0) }) != nil {
@@ -130,12 +127,10 @@ struct ChangesToUndo {
     }
   }
 
-  private func requireMatchingChanges(
-    _ description: String, _ candidates: ArraySlice<Entry>, _ matches: (Entry) -> Bool
-  )
+  private func requireMatchingChanges(_ description: String, among candidates: ArraySlice<Entry>)
     throws -> [Entry]
   {
-    let found = candidates.filter { matches($0) && reader.isSelected($0) && reader.mayRead($0) }
+    let found = candidates.filter { reader.isSelected($0) && reader.mayRead($0) }
     guard found.isEmpty else { return found }
     throw APIStatus(404, "NotFound", "the history has no \(description)")
   }

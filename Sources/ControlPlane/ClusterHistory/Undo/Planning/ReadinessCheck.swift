@@ -48,7 +48,7 @@ struct ReadinessCheck {
     } else if !now.isCurrent
       || before.isRolledOut && !now.isRolledOut && Self.updatesAllPods(object)
     {
-      recordUnready(key, "its rollout has not finished", cause: nil)
+      recordUnready(key, "its rollout has not finished")
     }
   }
 
@@ -63,16 +63,14 @@ struct ReadinessCheck {
   /// controller has removed those owner references, the garbage collector can still delete the
   /// claims.
   private mutating func checkClaims(ofStatefulSet key: ObjectKey) {
-    let isPending = reader.request.view.objects(.persistentVolumeClaim, in: key.namespace).contains
-    { claim in
+    let claims = reader.request.view.objects(.persistentVolumeClaim, in: key.namespace)
+    let isPending = claims.contains { claim in
       !claim.meta.isEphemeralClaim && !DeletionProtection.isProtected(claim)
         && claim.meta.owners.contains {
           $0.kind == "Pod" && $0.name.split(atLast: "-")?.0 == key.name[...]
         }
     }
-    if isPending {
-      recordUnready(key, "a scale-down can still delete one of its claims", cause: nil)
-    }
+    if isPending { recordUnready(key, "a scale-down can still delete one of its claims") }
   }
 
   private mutating func checkClaim(_ live: StoredObject, at key: ObjectKey) {
@@ -91,10 +89,10 @@ struct ReadinessCheck {
       return problems.append(
         "\(reader.displayName(of: key)): its volume \(volumeKey.name) is not available")
     }
-    let messages = reader.request.view.events(about: key.name, in: key.namespace).map(
-      CoreV1.Event.init
-    ).filter { $0.involvedObject.uid == live.meta.uid && $0.type == "Warning" }.map(\.message)
-      .filter { !$0.isEmpty }
+    let events = reader.request.view.events(about: key.name, in: key.namespace).map(
+      CoreV1.Event.init)
+    let messages = events.filter { $0.involvedObject.uid == live.meta.uid && $0.type == "Warning" }
+      .map(\.message).filter { !$0.isEmpty }
     guard let loss = messages.first(where: { $0.contains(bytes: VolumeRecovery.lostMessage) })
     else {
       let mayRead = reader.request.allows(AccessAttributes("list", .event, in: key.namespace))
@@ -104,7 +102,7 @@ struct ReadinessCheck {
     problems.append("\(reader.displayName(of: key)): \(loss)")
   }
 
-  private mutating func recordUnready(_ key: ObjectKey, _ state: String, cause: String?) {
+  private mutating func recordUnready(_ key: ObjectKey, _ state: String, cause: String? = nil) {
     unready.append("\(reader.displayName(of: key)): \(state)" + (cause.map { ": \($0)" } ?? ""))
   }
 }

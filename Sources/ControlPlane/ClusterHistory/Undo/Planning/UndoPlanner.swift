@@ -143,11 +143,10 @@ struct UndoPlanner {
   /// deleted claim, which prevents the new claim from binding.
   private mutating func reserveVolume(_ stored: StoredObject, for claim: String) {
     let key = ObjectKey(.persistentVolume, name: stored.meta.name)
-    guard
-      ["get", "update"].allSatisfy({
-        reader.request.allows(AccessAttributes($0, key.kind, in: nil, name: key.name))
-      })
-    else {
+    let mayUpdate = ["get", "update"].allSatisfy {
+      reader.request.allows(AccessAttributes($0, key.kind, in: nil, name: key.name))
+    }
+    guard mayUpdate else {
       return plan.problems.append(
         "\(claim): it stays Pending until an administrator removes spec.claimRef.uid from the "
           + "PersistentVolume \(key.name)")

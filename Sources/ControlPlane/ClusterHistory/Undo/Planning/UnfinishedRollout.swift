@@ -34,9 +34,8 @@ struct UnfinishedRollout {
   private mutating func addReplicaSets(of deployment: AppsV1.Deployment, at revision: Int64) throws
   {
     let owner = deployment.metadata
-    let prefix = StoreKey.object(
-      ObjectKey(.replicaSet, namespace: owner.namespace, name: owner.name + "-")
-    ).bytes
+    let stem = ObjectKey(.replicaSet, namespace: owner.namespace, name: owner.name + "-")
+    let prefix = StoreKey.object(stem).bytes
     var active: [ObjectKey: JSONObject] = [:]
     for object in reader.index.objects where object.key.hasPrefix(prefix) {
       guard let entry = reader.index.entry(of: object, at: revision), entry.operation.leavesActive,

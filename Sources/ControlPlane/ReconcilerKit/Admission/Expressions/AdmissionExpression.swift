@@ -49,9 +49,7 @@ public struct AdmissionExpression: Sendable {
     if case .failure(let compileError) = compiled { compileError } else { nil }
   }
 
-  var expression: CELExpression? {
-    if case .success(let expression) = compiled { expression } else { nil }
-  }
+  var expression: CELExpression? { try? compiled.get() }
 
   var usesAuthorizer: Bool {
     expression?.variables.contains { $0.hasPrefix("authorizer") } ?? false

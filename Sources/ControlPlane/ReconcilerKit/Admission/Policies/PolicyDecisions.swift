@@ -109,16 +109,13 @@ public struct PolicyDecisions {
     let fallback =
       staticMessage.isEmpty
       ? "failed expression: \(trimmed(validation.expression.text))" : staticMessage
-    guard let expression = validation.messageExpression else { return fallback }
-    do {
-      guard case .string(let bytes) = try evaluator.value(of: expression) else { return fallback }
-      let text = trimmed(bytes.text)
-      let isUsable =
-        !text.isEmpty && text.utf8.count <= Limits.messageBytesMax && !text.utf8.contains(0x0A)
-      return isUsable ? text : fallback
-    } catch {
-      return fallback
-    }
+    guard let expression = validation.messageExpression,
+      case .string(let bytes)? = try? evaluator.value(of: expression)
+    else { return fallback }
+    let text = trimmed(bytes.text)
+    let isUsable =
+      !text.isEmpty && text.utf8.count <= Limits.messageBytesMax && !text.utf8.contains(0x0A)
+    return isUsable ? text : fallback
   }
 
   private mutating func addAuditAnnotation(
@@ -166,9 +163,8 @@ public struct PolicyDecisions {
     _ failure: Failure, _ policy: AdmissionPolicy, _ binding: PolicyBinding?
   ) {
     guard firstDenial == nil else { return }
-    firstDenial = (
-      "\(Self.describe(policy, binding)) denied request: \(failure.message)", failure.reason
-    )
+    let text = "\(Self.describe(policy, binding)) denied request: \(failure.message)"
+    firstDenial = (text, failure.reason)
   }
 
   private static func describe(_ policy: AdmissionPolicy, _ binding: PolicyBinding?) -> String {

@@ -16,12 +16,9 @@ public enum PolicyTypeCheck {
     let params = untyped.paramKind.flatMap {
       types.table.resource(apiVersion: $0.apiVersion, kind: $0.name)
     }
+    let paramsType = params.map { celType(of: $0.kind) } ?? .dyn
     let typed = kinds(of: untyped, among: types).map { kind in
-      (
-        kind,
-        AdmissionPolicy(
-          json, object: celType(of: kind), params: params.map { celType(of: $0.kind) } ?? .dyn)
-      )
+      (kind, AdmissionPolicy(json, object: celType(of: kind), params: paramsType))
     }
     let fields: [(String, (AdmissionPolicy.Validation) -> AdmissionExpression?)] = [
       ("expression", \.expression), ("messageExpression", \.messageExpression),
@@ -30,12 +27,8 @@ public enum PolicyTypeCheck {
     for index in untyped.validations.indices {
       for (field, expression) in fields {
         let texts = typed.compactMap { kind, policy -> String? in
-          guard
-            case .compilationFailed(let faults)? = expression(policy.validations[index])?
-              .compileError
-          else {
-            return nil
-          }
+          let error = expression(policy.validations[index])?.compileError
+          guard case .compilationFailed(let faults)? = error else { return nil }
           return "\(kind.group)/\(kind.version), Kind=\(kind.name): \(faults)\n"
         }
         guard !texts.isEmpty else { continue }

@@ -38,9 +38,8 @@ extension SchedulerProfile {
 
   private mutating func applyPluginSet(_ set: JSONField, at point: String) throws(JSONFieldError) {
     try set.rejectUnknownMembers(["enabled", "disabled"])
-    let (scores, preempts) = (
-      ["multiPoint", "score"].contains(point), ["multiPoint", "postFilter"].contains(point)
-    )
+    let scores = ["multiPoint", "score"].contains(point)
+    let preempts = ["multiPoint", "postFilter"].contains(point)
     for entry in try set["disabled"].list() {
       let name = try entry["name"].readChoice(of: Self.plugins + ["*"])
       let matching = ScorePlugin.allCases.filter { name == "*" || $0.rawValue == name }
@@ -116,8 +115,8 @@ extension SchedulerProfile {
     return scores
   }
 
-  private static func parseShapePoints(_ field: JSONField) throws(JSONFieldError) -> [ResourceScores
-    .ShapePoint]
+  private static func parseShapePoints(_ field: JSONField) throws(JSONFieldError)
+    -> [ResourceScores.ShapePoint]
   {
     var points: [ResourceScores.ShapePoint] = []
     for entry in try field.list() {

@@ -55,7 +55,8 @@ struct DeviceAllocationTracker {
       let needsFinalizer = claim.allocation == nil && !claim.isProtected
       let intent =
         needsFinalizer
-        ? claim.addFinalizerIntent : claim.reserveIntent(for: pod, allocating: allocation)
+        ? .addingFinalizer(claim.object, named: ResourceClaim.finalizer)
+        : claim.reserveIntent(for: pod, allocating: allocation)
       return Step([intent], guards: [.exists(pod)])
     }
   }

@@ -38,9 +38,9 @@ final class DeviceFilter {
   }
 
   /// Returns the allocation of each claim on a node, and the usage after it; nil if there is none.
-  func allocationResult(on node: NodeState) -> (
-    allocations: [ResourceV1.AllocationResult], usage: DeviceUsage
-  )? {
+  func allocationResult(on node: NodeState)
+    -> (allocations: [ResourceV1.AllocationResult], usage: DeviceUsage)?
+  {
     guard case .success(let search) = searchDevices(on: node) else { return nil }
     let results = claims.indices.map { index in
       allocations[index]
@@ -75,9 +75,8 @@ final class DeviceFilter {
     allocation.devices.results = picks.map { pick in
       .init {
         ($0.request, $0.tolerations) = (pick.option.name, pick.option.tolerations)
-        ($0.driver, $0.pool, $0.device) = (
-          pick.device.id.driver, pick.device.id.pool, pick.device.id.name
-        )
+        let id = pick.device.id
+        ($0.driver, $0.pool, $0.device) = (id.driver, id.pool, id.name)
         $0.adminAccess = pick.option.hasAdminAccess ? true : nil
       }
     }
@@ -92,14 +91,12 @@ final class DeviceFilter {
     }
     let own = claim.devices.config.filter { config in
       config.requests.isEmpty || options.contains { $0.matchesRequestName(by: config.requests) }
-    }
-    allocation.devices.config =
-      ofClasses
-      + own.map { config in
-        .init {
-          ($0.source, $0.requests, $0.opaque) = ("FromClaim", config.requests, config.opaque)
-        }
+    }.map { config in
+      ResourceV1.DeviceAllocationConfiguration {
+        ($0.source, $0.requests, $0.opaque) = ("FromClaim", config.requests, config.opaque)
       }
+    }
+    allocation.devices.config = ofClasses + own
     allocation.nodeSelector = nodeSelectorTerm(for: picks.map(\.device), on: node).map { term in
       .init { $0.nodeSelectorTerms = [term] }
     }
@@ -107,15 +104,11 @@ final class DeviceFilter {
   }
 
   /// Returns the term for the nodes that can use all of the devices; nil if every node can.
-  private static func nodeSelectorTerm(for devices: [OfferedDevice], on node: String) -> CoreV1
-    .NodeSelectorTerm?
+  private static func nodeSelectorTerm(for devices: [OfferedDevice], on node: String)
+    -> CoreV1.NodeSelectorTerm?
   {
     if devices.contains(where: { $0.node != nil || $0.view.bindsToNode == true }) {
-      return .init {
-        $0.matchFields = [
-          .init { ($0.key, $0.operator, $0.values) = ("metadata.name", "In", [node]) }
-        ]
-      }
+      return .init(nodeName: node)
     }
     var joined = CoreV1.NodeSelectorTerm.empty
     for term in devices.compactMap(\.term) {

@@ -6,7 +6,7 @@ import Base
 /// a reserve shared by all nodes. Using the reserve delays the namespace's next pods
 /// (`DeviceSearchBackoff`).
 final class DeviceSearchBudget {
-  private var allowance = 0
+  private var allowance = DeviceSearchBudget.allowancePerPod
   private(set) var usedReserve = 0
 
   /// The size of the shared reserve. It takes about half a second to use, and equals Kubernetes'
@@ -17,8 +17,6 @@ final class DeviceSearchBudget {
   private static let allowancePerDevice = 200
 
   static let message = "the selectors and constraints of the claims are too expensive to evaluate"
-
-  init() { allowance = Self.allowancePerPod }
 
   var remaining: Int { allowance + Self.reserve - usedReserve }
 

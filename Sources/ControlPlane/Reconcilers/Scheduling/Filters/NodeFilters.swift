@@ -41,9 +41,8 @@ struct PreemptionTrial {
   private let conflictingPods: Set<StoreKey>
 
   init(_ filters: NodeFilters, on node: NodeState) {
-    (self.filters, self.node, conflictingPods) = (
-      filters, node, filters.volumes?.conflictingPods ?? []
-    )
+    (self.filters, self.node) = (filters, node)
+    conflictingPods = filters.volumes?.conflictingPods ?? []
   }
 
   var fits: Bool { filters.isFeasible(node) }

@@ -21,9 +21,11 @@ struct Preemption {
     let isForced: Bool
   }
 
-  enum Failure: Error {
-    case notHelpful
-    case budget
+  /// The reason why a pod cannot preempt others. The raw value is shown to users.
+  enum Failure: String, Error {
+    case notEligible = "not eligible due to preemptionPolicy=Never"
+    case notHelpful = "evicting lower-priority pods would not help on any node"
+    case budget = "a PodDisruptionBudget protects the lower-priority pods"
   }
 
   /// The priority of `system-cluster-critical`.
@@ -58,7 +60,7 @@ struct Preemption {
       switch selectVictims(at: nodeIndex, in: snapshot, earlierVictims, &budgets) {
       case .success(let choice): choices.append(choice)
       case .failure(.budget): failure = .budget
-      case .failure(.notHelpful): break
+      case .failure: break
       }
     }
     let best = choices.min { $0.cost.lexicographicallyPrecedes($1.cost) }

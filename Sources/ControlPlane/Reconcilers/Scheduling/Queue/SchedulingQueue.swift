@@ -96,9 +96,8 @@ struct SchedulingQueue {
     active.remove(number)
     bucketsToReport.insert(number)
     guard var bucket = buckets[number], bucket.verdict != verdict else { return }
-    (bucket.verdict, bucket.unreportedPods, bucket.nextReportTime) = (
-      verdict, Set(bucket.pods.map(\.key)), nil
-    )
+    (bucket.verdict, bucket.nextReportTime) = (verdict, nil)
+    bucket.unreportedPods = Set(bucket.pods.map(\.key))
     buckets[number] = bucket
   }
 
@@ -154,7 +153,7 @@ struct SchedulingQueue {
         }
         buckets[number] = bucket
       }
-      if let wait { plan.requeueAfter = min(plan.requeueAfter ?? wait, wait) }
+      if let wait { plan.requeue(within: wait) }
       if bucket.unreportedPods.isEmpty { bucketsToReport.remove(number) }
     }
   }

@@ -47,9 +47,9 @@ struct PodClassIndex {
     return found
   }
 
-  private func smallestCandidateSets(meetingOneOf requirements: Requirements) -> [Set<
-    PodEquivalenceClass
-  >]? {
+  private func smallestCandidateSets(meetingOneOf requirements: Requirements)
+    -> [Set<PodEquivalenceClass>]?
+  {
     func totalCount(_ sets: [Set<PodEquivalenceClass>]) -> Int { sets.reduce(0) { $0 + $1.count } }
     return requirements.map { name, values in
       values.compactMap { byLabel[Label(name: name, value: $0)] }

@@ -105,10 +105,8 @@ struct ClaimBindingPlanner {
     guard claim.needsExpansion, volume.provisioner != LocalProvisioner.identity else {
       return .nothing
     }
-    let event = PlannedEvent(
-      regarding: claim.object, reason: "ExternalExpanding",
-      message: "waiting for an external controller to expand this PVC")
-    return .recording([event], in: view)
+    let message = "waiting for an external controller to expand this PVC"
+    return .recording([.normal(claim.object, "ExternalExpanding", message)], in: view)
   }
 
   private func bindClaimIntent(_ volume: PersistentVolume) -> WriteIntent? {
@@ -139,15 +137,12 @@ struct ClaimBindingPlanner {
   private func planLostStatus(_ reason: String, _ message: String) -> ReconcilePlan {
     guard claim.wasBound, claim.phase != "Lost" else { return .nothing }
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
-    (updated.status.phase, updated.status.accessModes, updated.status.capacity) = (
-      "Lost", [], .empty
-    )
-    return ReconcilePlan([
-      Step(
-        [.updateStatus(from: claim.object, to: updated.json)],
-        guards: claim.volumeName.isEmpty ? [] : [.unchangedOrAbsent(claim.volumeKey, in: view)],
-        event: .warning(claim.object, reason, message))
-    ])
+    updated.status.phase = "Lost"
+    (updated.status.accessModes, updated.status.capacity) = ([], .empty)
+    return .writing(
+      .updateStatus(from: claim.object, to: updated.json),
+      guards: claim.volumeName.isEmpty ? [] : [.unchangedOrAbsent(claim.volumeKey, in: view)],
+      event: .warning(claim.object, reason, message))
   }
 
   private func planWarningEvent(_ reason: String, _ message: String) -> ReconcilePlan {

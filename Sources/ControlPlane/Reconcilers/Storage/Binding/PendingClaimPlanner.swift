@@ -17,7 +17,7 @@ struct PendingClaimPlanner {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     if claim.className == nil, let name = DefaultStorageClass.name(in: view) {
       updated.spec.storageClassName = name
-      return ReconcilePlan([Step([.update(from: claim.object, to: updated.json)])])
+      return .writing(.update(from: claim.object, to: updated.json))
     }
     guard let name = claim.className, !name.isEmpty else {
       return planNormalEvent(
@@ -38,29 +38,23 @@ struct PendingClaimPlanner {
     guard claim.meta.annotations[Self.provisionerAnnotation] == provisioner else {
       updated.metadata.annotations[Self.betaProvisionerAnnotation] = provisioner
       updated.metadata.annotations[Self.provisionerAnnotation] = provisioner
-      return ReconcilePlan([Step([.update(from: claim.object, to: updated.json)])])
+      return .writing(.update(from: claim.object, to: updated.json))
     }
     guard provisioner == LocalProvisioner.identity else {
-      return planExternalProvisioning(provisioner)
+      let message = """
+        Waiting for a volume to be created either by the external provisioner '\(provisioner)' or \
+        manually by the system administrator. If volume creation is delayed, please verify that \
+        the provisioner is running and correctly registered.
+        """
+      return planNormalEvent("ExternalProvisioning", message)
     }
     let request = LocalVolumeRequest(claim: claim, storage: storage)
     return .recording(
       request.rejectionReason.map { [request.makeFailureEvent($0)] } ?? [], in: view)
   }
 
-  private func planExternalProvisioning(_ provisioner: String) -> ReconcilePlan {
-    let waiting = PlannedEvent(
-      regarding: claim.object, reason: "ExternalProvisioning",
-      message: """
-        Waiting for a volume to be created either by the external provisioner '\(provisioner)' or \
-        manually by the system administrator. If volume creation is delayed, please verify that \
-        the provisioner is running and correctly registered.
-        """)
-    return .recording([waiting], in: view)
-  }
-
   private func planNormalEvent(_ reason: String, _ message: String) -> ReconcilePlan {
-    .recording([PlannedEvent(regarding: claim.object, reason: reason, message: message)], in: view)
+    .recording([PlannedEvent.normal(claim.object, reason, message)], in: view)
   }
 
   private func planFailureEvent(_ message: String) -> ReconcilePlan {

@@ -12,7 +12,6 @@ public import ReconcilerKit
 public struct VolumeBinder: Reconciler {
   public let name = "persistentvolume-binder"
   public let eventSource = "persistentvolume-controller"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.event), .objects(.persistentVolume), .objects(.persistentVolumeClaim),
     .objects(.storageClass),

@@ -9,7 +9,6 @@ public import ReconcilerKit
 /// ReadWriteOnce volume at the same time. `NodeVolumeAttachment` has the states of one attachment.
 public struct AttachDetachReconciler: Reconciler {
   public let name = "attachdetach"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.csiDriver), .objects(.event), .objects(.node), .objects(.persistentVolume),
     .objects(.persistentVolumeClaim), .objects(.pod), .objects(.volumeAttachment), .nodes,
@@ -103,7 +102,6 @@ public struct AttachDetachReconciler: Reconciler {
         updated.status.volumesAttached.append(.init { ($0.name, $0.devicePath) = (name, "") })
       }
     }
-    return node.isEquivalent(to: updated.json)
-      ? .nothing : ReconcilePlan([Step([.updateStatus(from: node, to: updated.json)])])
+    return ReconcilePlan(.statusUpdate(of: node, to: updated.json))
   }
 }

@@ -9,7 +9,6 @@ import Registry
 public struct NodeStorageReconciler: Reconciler {
   public let name = "node-storage"
   public let fieldManager = "kubelet"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.csiNode), .objects(.event), .objects(.node), .nodes,
   ]
@@ -44,9 +43,8 @@ public struct NodeStorageReconciler: Reconciler {
     var drivers: [StorageV1.CSINodeDriver] = []
     var events: [PlannedEvent] = []
     for report in reported ?? [] {
-      let (driver, labels) = (
-        Self.makeCSINodeDriver(report), report["topology"]?.object?.strings ?? [:]
-      )
+      let driver = Self.makeCSINodeDriver(report)
+      let labels = report["topology"]?.object?.strings ?? [:]
       if let problem = Self.topologyLabelError(with: labels, on: updated.metadata.labels) {
         let message = "cannot register the CSI driver \(driver.name): \(problem)"
         events.append(.warning(node, "InvalidTopology", message))
@@ -61,10 +59,10 @@ public struct NodeStorageReconciler: Reconciler {
     }
     // The labels are written first, because a provisioner reads those that the CSINode lists.
     guard node.isEquivalent(to: updated.json) else {
-      return ReconcilePlan([Step([.update(from: node, to: updated.json)])])
+      return .writing(.update(from: node, to: updated.json))
     }
     let intent = reported.flatMap { _ in Self.csiNodeIntent(listing: drivers, of: node, in: view) }
-    return intent.map { ReconcilePlan([Step([$0], guards: [.exists(node)])]) }
+    return intent.map { ReconcilePlan.writing($0, guards: [.exists(node)]) }
       ?? .recording(events, in: view)
   }
 

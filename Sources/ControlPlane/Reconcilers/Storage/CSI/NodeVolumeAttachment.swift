@@ -89,9 +89,9 @@ struct NodeVolumeAttachment {
     var step = allowMountStep(for: user)
     step?.guards.append(.unchanged(attachment))
     if phase == .attaching {
-      step?.event = PlannedEvent(
-        regarding: user.pod, reason: "SuccessfulAttachVolume",
-        message: "AttachVolume.Attach succeeded for volume \"\(user.volume.name)\"")
+      step?.event = PlannedEvent.normal(
+        user.pod, "SuccessfulAttachVolume",
+        "AttachVolume.Attach succeeded for volume \"\(user.volume.name)\"")
     }
     return step
   }
@@ -114,7 +114,7 @@ struct NodeVolumeAttachment {
       guard let attachment else {
         return Step(operation.removalIntents, guards: [.absent(.object(attachmentKey))])
       }
-      return attachment.meta.isBeingDeleted ? nil : Step([.delete(attachment, DeleteOptions())])
+      return attachment.meta.isBeingDeleted ? nil : Step([.delete(attachment)])
     }
   }
 

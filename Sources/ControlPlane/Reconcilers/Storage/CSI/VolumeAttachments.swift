@@ -83,7 +83,6 @@ struct VolumeAttachments {
     return Step(
       [user.claim.resizeStatusIntent(capacity: user.volume.capacity, at: now)],
       guards: [.unchanged(user.volume.object)],
-      event: PlannedEvent(
-        regarding: user.claim.object, reason: "FileSystemResizeSuccessful", message: text))
+      event: .normal(user.claim.object, "FileSystemResizeSuccessful", text))
   }
 }

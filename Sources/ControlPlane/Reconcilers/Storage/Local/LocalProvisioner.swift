@@ -13,7 +13,6 @@ public import ReconcilerKit
 public struct LocalProvisioner: Reconciler {
   public let name = "local-provisioner"
   public let eventSource = LocalProvisioner.identity
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.event), .objects(.node), .objects(.persistentVolume),
     .objects(.persistentVolumeClaim), .objects(.storageClass), .objects(.resourceQuota),

@@ -7,7 +7,6 @@ public import ReconcilerKit
 /// it are preserved.
 public struct LocalStorageClassReconciler: Reconciler {
   public let name = "storageclass"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [.objects(.storageClass)]
 
   private static let key = ObjectKey(.storageClass, name: DefaultStorageClass.builtIn)
@@ -32,6 +31,6 @@ public struct LocalStorageClassReconciler: Reconciler {
     storage.provisioner = LocalProvisioner.identity
     storage.volumeBindingMode = "WaitForFirstConsumer"
     storage.allowVolumeExpansion = true
-    return ReconcilePlan([Step([.create(.storageClass, storage.json)])])
+    return .writing(.create(.storageClass, storage.json))
   }
 }

@@ -51,9 +51,9 @@ struct LocalVolumeCreation {
     }
     let bytes = request.capacity.value
     guard operation.desired == request.desiredState else {
-      let event = PlannedEvent(
-        regarding: claim.object, reason: "Provisioning",
-        message: "External provisioner is provisioning volume for claim "
+      let event = PlannedEvent.normal(
+        claim.object, "Provisioning",
+        "External provisioner is provisioning volume for claim "
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
       return planGuardedWrites([operation.desiredStateIntent(request.desiredState)], event: event)
     }
@@ -91,23 +91,19 @@ struct LocalVolumeCreation {
   private func planRescheduling(_ request: LocalVolumeRequest, because state: String)
     -> ReconcilePlan
   {
+    let event = request.makeFailureEvent("node \"\(location.node)\" \(state)")
     // A volume that is being recovered cannot be rescheduled, because no other node has its data.
-    if case .recover = request.desiredState {
-      return .recording([request.makeFailureEvent("node \"\(location.node)\" \(state)")], in: view)
-    }
+    if case .recover = request.desiredState { return .recording([event], in: view) }
     var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
     updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
     var intents: [WriteIntent] = [.update(from: request.claim.object, to: updated.json)]
     if case .create = operation.desired {
       intents.append(operation.desiredStateIntent(.deleteIfEmpty))
     }
-    return ReconcilePlan([
-      Step(
-        intents,
-        guards: [
-          .unchangedOrAbsent(location.nodeKey, in: view), .absent(.object(location.volumeKey)),
-        ], event: request.makeFailureEvent("node \"\(location.node)\" \(state)"))
-    ])
+    let guards = [
+      Guard.unchangedOrAbsent(location.nodeKey, in: view), .absent(.object(location.volumeKey)),
+    ]
+    return ReconcilePlan([Step(intents, guards: guards, event: event)])
   }
 
   /// Deletes an unneeded volume if it is empty. Waits until the view is as recent as the entry,

@@ -94,11 +94,11 @@ struct LocalVolumeRequest {
   /// Returns the node selector term. Tools expect the hostname label, but it is only known to be
   /// unique if it equals the node's name.
   private static func nodeSelectorTerm(selecting node: ObjectMeta) -> CoreV1.NodeSelectorTerm {
-    func nodeNameRequirements(_ key: String) -> [CoreV1.NodeSelectorRequirement] {
-      [.init { ($0.key, $0.operator, $0.values) = (key, "In", [node.name]) }]
+    guard node.labels[hostLabel] == node.name else { return .init(nodeName: node.name) }
+    return .init {
+      $0.matchExpressions = [
+        .init { ($0.key, $0.operator, $0.values) = (hostLabel, "In", [node.name]) }
+      ]
     }
-    return node.labels[hostLabel] == node.name
-      ? .init { $0.matchExpressions = nodeNameRequirements(hostLabel) }
-      : .init { $0.matchFields = nodeNameRequirements("metadata.name") }
   }
 }

@@ -34,7 +34,7 @@ struct LocalVolumeSyncPlanner {
         DesiredVolumeState.softDelete(claim: VolumeRecovery.identifier(ofClaim: $0, owner: owner))
       }
       return planGuardedWrites([
-        operation.desiredStateIntent(desired ?? .delete), .delete(volume.object, DeleteOptions()),
+        operation.desiredStateIntent(desired ?? .delete), .delete(volume.object),
       ])
     }
     return volume.meta.isBeingDeleted
@@ -53,7 +53,7 @@ struct LocalVolumeSyncPlanner {
     guard hasFinalizer else { return .nothing }
     if operation.outcome == .deleted { return planGuardedWrites([finalizerRemoval]) }
     if view[node] == nil {
-      return ReconcilePlan([Step([finalizerRemoval], guards: [.absent(.object(node))])])
+      return .writing(finalizerRemoval, guards: [.absent(.object(node))])
     }
     guard case .failed(let cause)? = operation.outcome else { return .nothing }
     return .recording([.warning(volume.object, "VolumeFailedDelete", cause)], in: view)
@@ -67,7 +67,7 @@ struct LocalVolumeSyncPlanner {
     var updated = CoreV1.PersistentVolume(volume.object)
     updated.metadata.annotations[VolumeRecovery.ownerAnnotation] = owner
     let guards = [Guard.unchanged(claim.object), .unchangedOrAbsent(claim.namespaceKey, in: view)]
-    return ReconcilePlan([Step([.update(from: volume.object, to: updated.json)], guards: guards)])
+    return .writing(.update(from: volume.object, to: updated.json), guards: guards)
   }
 
   private func planRetention(for claim: VolumeClaim?) -> ReconcilePlan {
@@ -83,7 +83,7 @@ struct LocalVolumeSyncPlanner {
         [
           operation.desiredStateIntent(desired),
           expandingClaim.resizeStatusIntent(condition: "Resizing", at: now),
-        ], event: PlannedEvent(regarding: expandingClaim.object, reason: "Resizing", message: text))
+        ], event: .normal(expandingClaim.object, "Resizing", text))
     }
     switch operation.outcome {
     case .ready: return expandingClaim.map { planExpansionCompletion($0, to: capacity) } ?? .nothing
@@ -108,8 +108,7 @@ struct LocalVolumeSyncPlanner {
         .update(from: volume.object, to: updated.json),
         claim.resizeStatusIntent(capacity: capacity, at: now),
       ],
-      event: PlannedEvent(
-        regarding: claim.object, reason: "FileSystemResizeSuccessful", message: text))
+      event: .normal(claim.object, "FileSystemResizeSuccessful", text))
   }
 
   private func planResizePendingCondition(_ claim: VolumeClaim) -> ReconcilePlan {
@@ -119,9 +118,8 @@ struct LocalVolumeSyncPlanner {
       "Waiting for user to (re-)start a pod to finish file system resize of volume on node."
     return planGuardedWrites(
       [claim.resizeStatusIntent(condition: type, message: text, at: now)],
-      event: PlannedEvent(
-        regarding: claim.object, reason: "FileSystemResizeRequired",
-        message: "Require file system resize of volume on node"))
+      event: .normal(
+        claim.object, "FileSystemResizeRequired", "Require file system resize of volume on node"))
   }
 
   private func planGuardedWrites(_ intents: [WriteIntent], event: PlannedEvent? = nil)

@@ -78,12 +78,9 @@ struct SchedulingDryRun {
   var blockerSummary: String {
     var names: [String: [String]] = [:]
     for node in nodes {
-      let failures = filters.firstFilterFailures(by: node)
-      names[
-        formatList(
-          failures.map(FilterFailureDetails(filters: filters, node: node).describeBlocker)),
-        default: []
-      ].append(node.name)
+      let details = FilterFailureDetails(filters: filters, node: node)
+      let blockers = filters.firstFilterFailures(by: node).map(details.describeBlocker)
+      names[formatList(blockers), default: []].append(node.name)
     }
     let groups = names.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
     return formatList(
@@ -95,11 +92,9 @@ struct SchedulingDryRun {
   /// A table with a row for every failed filter of every node.
   var verdicts: [[String]] {
     let rows = nodes.flatMap { node in
-      filters.allFailures(by: node).map {
-        [
-          node.name, $0.filter,
-          FilterFailureDetails(filters: filters, node: node).detailText(of: $0),
-        ]
+      let details = FilterFailureDetails(filters: filters, node: node)
+      return filters.allFailures(by: node).map {
+        [node.name, $0.filter, details.detailText(of: $0)]
       }
     }
     return [["NODE", "FILTER", "VERDICT"]] + rows
@@ -129,7 +124,7 @@ struct SchedulingDryRun {
     /// No pod has a lower priority.
     case none
     case possible(node: String)
-    case blocked(UnschedulableVerdict.PreemptionFailure)
+    case blocked(Preemption.Failure)
   }
 
   func predictPreemption(in view: ClusterView) -> PreemptionPrediction {
@@ -141,7 +136,7 @@ struct SchedulingDryRun {
       in: snapshot, from: 0, earlierVictims: [], budgets: &budgets)
     {
     case .success(let choice): return .possible(node: snapshot.nodes[choice.nodeIndex].name)
-    case .failure(let failure): return .blocked(failure == .budget ? .budget : .notHelpful)
+    case .failure(let failure): return .blocked(failure)
     }
   }
 }

@@ -6,18 +6,14 @@ import ReconcilerKit
 /// Finds single changes that would make a pod fit. Each is tested against all filters, so that none
 /// would merely reveal the next failure.
 struct SchedulingSuggestions {
-  private let dryRun: SchedulingDryRun
-  private let view: ClusterView
-  private let now: WallTime
+  let dryRun: SchedulingDryRun
+  let view: ClusterView
+  let now: WallTime
 
   /// Testing a changed node examines all nodes, so the number of tests per kind of change is
   /// limited.
   private static let nodeTrialsMax = 20
   private static let cordon = "node.kubernetes.io/unschedulable"
-
-  init(_ dryRun: SchedulingDryRun, in view: ClusterView, now: WallTime) {
-    (self.dryRun, self.view, self.now) = (dryRun, view, now)
-  }
 
   /// The smallest change of each kind. Each completes the sentence "it would fit".
   var all: [String] {
@@ -121,9 +117,9 @@ struct SchedulingSuggestions {
   private func requiredRemovalCount(of pods: [StoredObject]) -> Int? {
     var (filters, changed) = (dryRun.filters, [String: NodeState]())
     for (count, pod) in zip(1..., pods) {
-      guard
-        var node = changed[pod.indexFields.node]
-          ?? dryRun.snapshot.node(named: pod.indexFields.node), let assigned = node.remove(pod.key)
+      let name = pod.indexFields.node
+      guard var node = changed[name] ?? dryRun.snapshot.node(named: name),
+        let assigned = node.remove(pod.key)
       else { continue }
       changed[node.name] = node
       filters.topology.adjustCounts(assigned.podClass, on: node, by: -1)
