@@ -185,9 +185,7 @@ public struct ClusterView: Sendable {
   /// Returns up to `limit` matching members of a group, and stops scanning at the limit.
   public func firstMembers(
     _ limit: Int, of group: ObjectGroup, where matches: (StoredObject) -> Bool
-  )
-    -> [StoredObject]
-  {
+  ) -> [StoredObject] {
     precondition(isFullyIndexed, "the view does not have this group")
     return firstObjects(limit, among: indexes.byGroup[group]?.items[...] ?? [], where: matches)
   }

@@ -116,9 +116,7 @@ public struct PlannedEvent: Hashable, Sendable {
     case warning = "Warning"
   }
 
-  public init(
-    regarding: StoredObject, type: EventType = .normal, reason: String, message: String
-  ) {
+  public init(regarding: StoredObject, type: EventType = .normal, reason: String, message: String) {
     self.regarding = regarding
     self.type = type
     self.reason = reason

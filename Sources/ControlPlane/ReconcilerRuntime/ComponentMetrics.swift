@@ -98,8 +98,7 @@ public final class ComponentMetrics: Sendable {
       ),
       (
         "keelson_commit_unknown_outcomes_total",
-        "Transactions that the store may or may not have committed",
-        { $0.unknownOutcomes }
+        "Transactions that the store may or may not have committed", { $0.unknownOutcomes }
       ),
       ("keelson_rejections_total", "Writes rejected by validation or admission", { $0.rejections }),
     ]

@@ -157,8 +157,7 @@ public struct ControlComponent: Core, Sendable {
     let sorted = collections.sorted()
     self.collections = sorted
     informers = sorted.map { Informer($0.prefix) }
-    informerOfCollection = Dictionary(
-      uniqueKeysWithValues: sorted.enumerated().map { ($1, $0) })
+    informerOfCollection = Dictionary(uniqueKeysWithValues: sorted.enumerated().map { ($1, $0) })
     readers = sorted.map { collection in
       reconcilers.indices.filter { reconcilers[$0].collections.contains(collection) }
     }
@@ -168,8 +167,7 @@ public struct ControlComponent: Core, Sendable {
       registry.writer = reconciler.eventSource
       return ReconcilerRunner(
         reconciler, registry: registry,
-        informers: sorted.indices.filter { read.contains(sorted[$0]) },
-        informerCount: sorted.count)
+        informers: sorted.indices.filter { read.contains(sorted[$0]) }, informerCount: sorted.count)
     }
     view.visitCount = visitCount
     for index in runners.indices { runners[index].registry.plantedBug = configuration.plantedBug }

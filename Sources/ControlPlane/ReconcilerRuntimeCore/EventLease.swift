@@ -52,8 +52,7 @@ public struct EventLease: Sendable {
 
   public mutating func recordGrantFailure(now: Instant, random: inout PRNG) {
     failures += 1
-    phase = .none(
-      notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
+    phase = .none(notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
   }
 
   /// Discards a lease that the store no longer has, because it was revoked or expired while the

@@ -21,8 +21,7 @@ extension ObjectTransaction {
         RequestOp(request: .put(PutRequest(key: key.bytes, value: value)))
       case .putEvent(let key, let value):
         RequestOp(request: .put(PutRequest(key: key.bytes, value: value, lease: eventLease)))
-      case .delete(let key):
-        RequestOp(request: .deleteRange(DeleteRangeRequest(key: key.bytes)))
+      case .delete(let key): RequestOp(request: .deleteRange(DeleteRangeRequest(key: key.bytes)))
       }
     }
     return request

@@ -22,9 +22,7 @@ struct AlignedFields {
     let objects = values.compactMap { ($0 ?? [:]).object }
     isList = objects.count < values.count
     guard let split = isList ? Self.keyedByMergeKey(values) : objects, !split.allSatisfy(\.isEmpty)
-    else {
-      return nil
-    }
+    else { return nil }
     versions = split
   }
 

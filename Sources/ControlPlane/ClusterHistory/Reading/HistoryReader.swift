@@ -160,8 +160,7 @@ final class HistoryReader {
   /// is at the end of a gap that has not been filled.
   func isChange(_ entry: Entry) -> Bool {
     !entry.isObserved
-      || !isStatusUpdate(entry)
-        && gaps.contains { $0.through == entry.revision && $0.after > 0 }
+      || !isStatusUpdate(entry) && gaps.contains { $0.through == entry.revision && $0.after > 0 }
   }
 
   func isStatusUpdate(_ entry: Entry) -> Bool {

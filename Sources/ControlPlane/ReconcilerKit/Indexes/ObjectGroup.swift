@@ -120,8 +120,7 @@ public enum ObjectGroup: Hashable, Sendable {
     return Array(Set(pods.map(ObjectGroup.reservedClaims) + pools))
   }
 
-  private static func groups(ofIngress ingress: StoredObject, in namespace: String)
-    -> [ObjectGroup]
+  private static func groups(ofIngress ingress: StoredObject, in namespace: String) -> [ObjectGroup]
   {
     let spec = NetworkingV1.Ingress(ingress).spec
     let backends =

@@ -45,8 +45,7 @@ struct AutoscalerReport {
   /// Returns the steps that scale the target. The target, the status and the Event are written
   /// atomically.
   func rescaleSteps(
-    scaling target: ScaleTarget, to replicas: Int64, because reason: String,
-    in view: ClusterView
+    scaling target: ScaleTarget, to replicas: Int64, because reason: String, in view: ClusterView
   ) -> [Step] {
     let event = PlannedEvent.normal(
       autoscaler, "SuccessfulRescale", "New size: \(replicas); reason: \(reason)")

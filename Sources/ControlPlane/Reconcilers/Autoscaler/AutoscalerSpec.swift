@@ -25,8 +25,7 @@ struct AutoscalerSpec {
     up = ScalingRules(spec.behavior?.scaleUp, window: .zero, tolerance: settings.tolerance)
     down = ScalingRules(
       spec.behavior?.scaleDown, window: settings.downscaleStabilization,
-      tolerance: settings.tolerance
-    )
+      tolerance: settings.tolerance)
   }
 
   /// Whether the ratio of usage to target is within the tolerance around 1.
@@ -56,9 +55,7 @@ struct ScalingRules {
   /// the replica count a given duration ago.
   func allowedReplicaChange(
     _ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64
-  )
-    -> Int64
-  {
+  ) -> Int64 {
     let allowedChanges = policies.map { policy in
       let start = replicasAgo(.seconds(max(0, policy.periodSeconds)))
       let value = max(0, policy.value)

@@ -58,9 +58,7 @@ struct MetricSource {
   ) throws(Failure) -> String {
     let encoded = PercentEncoding.encoded
     guard let selector = metric.selector.map({ try? LabelSelector(json: $0.value) }) ?? .everything
-    else {
-      throw Failure(text: "the metric's selector is invalid")
-    }
+    else { throw Failure(text: "the metric's selector is invalid") }
     let (name, labels) = (encoded(metric.name), encoded(selector.description))
     switch subject {
     case .external: return "\(name)?labelSelector=\(labels)"
@@ -72,9 +70,7 @@ struct MetricSource {
     case .object(let object):
       let version = object.apiVersion.isEmpty ? "v1" : object.apiVersion
       guard let kind = view.types.table.resource(apiVersion: version, kind: object.kind)?.kind
-      else {
-        throw Failure(text: "the kind \(object.kind) does not exist in \(version)")
-      }
+      else { throw Failure(text: "the kind \(object.kind) does not exist in \(version)") }
       return "\(kind.qualifiedPlural)/\(encoded(object.name))/\(name)?metricLabelSelector=\(labels)"
     }
   }

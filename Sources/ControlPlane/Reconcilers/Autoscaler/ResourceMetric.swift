@@ -25,9 +25,7 @@ struct ResourceMetric {
   init(_ metric: AutoscalingV2.MetricSpec) throws(AutoscalerFailure) {
     let type = metric.type
     guard type == "Resource" || type == "ContainerResource" else {
-      throw AutoscalerFailure(
-        "FailedGet\(type)Metric",
-        "the metric of type \(type) has no source")
+      throw AutoscalerFailure("FailedGet\(type)Metric", "the metric of type \(type) has no source")
     }
     let (ofPod, ofContainer) = (metric.resource ?? .empty, metric.containerResource ?? .empty)
     resource = type == "Resource" ? ofPod.name : ofContainer.name

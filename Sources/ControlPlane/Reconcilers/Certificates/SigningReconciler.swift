@@ -44,8 +44,7 @@ public struct SigningReconciler: Reconciler {
     }
     var updated = CertificatesV1.CertificateSigningRequest(stored)
     switch certificateTemplate(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
-    case .success(let pem):
-      updated.status.certificate = Base64.encode(pem)
+    case .success(let pem): updated.status.certificate = Base64.encode(pem)
     case .failure(let failure):
       updated.json = SigningRequest.Decision.failed.addingCondition(
         to: stored, reason: "SignerValidationFailure", message: failure.message)

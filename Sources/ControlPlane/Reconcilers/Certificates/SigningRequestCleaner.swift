@@ -28,14 +28,11 @@ public struct SigningRequestCleaner: Reconciler {
       return .nothing
     }
     let request = SigningRequest(stored.json)
-    let decisions = SigningRequest.Decision.allCases.compactMap {
-      request[$0]?.lastUpdateTime
-    }
+    let decisions = SigningRequest.Decision.allCases.compactMap { request[$0]?.lastUpdateTime }
     guard let since = decisions.max() ?? stored.meta.creationTime else { return .nothing }
     let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))
     let remaining = (request.isPending ? Self.pendingLifetime : Self.completedLifetime) - age
     return remaining > .zero
-      ? ReconcilePlan(requeueAfter: remaining)
-      : ReconcilePlan.writing(.delete(stored))
+      ? ReconcilePlan(requeueAfter: remaining) : ReconcilePlan.writing(.delete(stored))
   }
 }

@@ -68,9 +68,7 @@ struct RevisionHistory {
     let unused = revisions.dropLast().filter {
       !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted
     }
-    return unused.dropLast(Int(limit)).map {
-      Step([.delete($0.object)], guards: [.unchanged(set)])
-    }
+    return unused.dropLast(Int(limit)).map { Step([.delete($0.object)], guards: [.unchanged(set)]) }
   }
 }
 

@@ -82,9 +82,7 @@ struct CronJobHistory {
   private func event(forInactive reference: CoreV1.ObjectReference) -> PlannedEvent {
     let name = reference.name
     guard let end = jobs.first(where: { $0.meta.uid == reference.uid }).flatMap(JobCompletion.init)
-    else {
-      return .normal(cronJob, "MissingJob", "Active job went missing: \(name)")
-    }
+    else { return .normal(cronJob, "MissingJob", "Active job went missing: \(name)") }
     return .normal(
       cronJob, "SawCompletedJob", "Saw completed job: \(name), condition: \(end.result.rawValue)")
   }

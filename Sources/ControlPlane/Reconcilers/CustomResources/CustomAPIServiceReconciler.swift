@@ -43,8 +43,7 @@ public struct CustomAPIServiceReconciler: Reconciler {
       let intent = WriteIntent.create(.apiService, Self.makeAPIService(version, of: group))
       return .writing(intent, guards: [.unchanged(serving.definition.object)])
     case (let old?, nil) where old.meta.labels[APIServiceReconciler.label] == "true":
-      return old.meta.isBeingDeleted
-        ? .nothing : ReconcilePlan.writing(.delete(old))
+      return old.meta.isBeingDeleted ? .nothing : ReconcilePlan.writing(.delete(old))
     case (nil, nil), (_?, _): return .nothing
     }
   }

@@ -81,9 +81,7 @@ struct ConfigurationPins: Equatable {
 
   private static func renamingSources(
     _ template: CoreV1.PodTemplateSpec, by name: (SourceReference) -> String?
-  )
-    -> CoreV1.PodTemplateSpec
-  {
+  ) -> CoreV1.PodTemplateSpec {
     let spec = referenceFields.reduce(template.spec.value) { spec, field in
       replacingStrings(field.path[...], in: spec) {
         name(SourceReference(kind: field.kind, name: $0))

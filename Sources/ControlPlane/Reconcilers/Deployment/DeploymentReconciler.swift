@@ -38,8 +38,7 @@ public struct DeploymentReconciler: WorkloadController {
         && ConfigurationPins.pinnableSources(of: AppsV1.Deployment(deployment).spec.template)
           .contains(.init(kind: key.kind, name: key.name))
     }
-    return readers
-      + [view.controller(of: object, kind)].compactMap(\.self)
+    return readers + [view.controller(of: object, kind)].compactMap(\.self)
   }
 
   /// Returns the Deployments to reconcile when a pod becomes ready or unready, or terminates.

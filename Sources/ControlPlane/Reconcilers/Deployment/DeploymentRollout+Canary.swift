@@ -16,8 +16,7 @@ extension DeploymentRollout {
     else { return nil }
     // Limit the wait, so that a healthy canary finishes before the progress deadline.
     let seconds = min(spec.options.canarySeconds, (spec.progressDeadlineSeconds ?? .max) / 2)
-    let pods =
-      newSet.map { view.controlledObjects(.pod, by: $0.object) } ?? []
+    let pods = newSet.map { view.controlledObjects(.pod, by: $0.object) } ?? []
     let counts = PodCounts(of: pods, minReadySeconds: max(seconds, spec.minReadySeconds), now: now)
     return counts.available > 0 ? nil : CanaryState(remaining: counts.nextAvailable)
   }

@@ -102,8 +102,7 @@ extension DeploymentRollout {
   func cleanupSteps() -> [Step] {
     guard let limit = spec.revisionHistoryLimit else { return [] }
     let old = oldSets.filter { !$0.isBeingDeleted }.sorted {
-      $0.revision != $1.revision
-        ? $0.revision < $1.revision : OwnedReplicaSet.isOlder($0, $1)
+      $0.revision != $1.revision ? $0.revision < $1.revision : OwnedReplicaSet.isOlder($0, $1)
     }
     return old.prefix(max(0, old.count - Int(limit)))
       .filter { $0.status.replicas == 0 && $0.replicas == 0 && $0.isObserved }

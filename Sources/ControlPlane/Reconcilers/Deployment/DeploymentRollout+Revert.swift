@@ -30,8 +30,7 @@ extension DeploymentRollout {
   private var stableSet: OwnedReplicaSet? {
     let active = sets.filter(\.isActive)
     guard ["NewReplicaSetAvailable", "DeploymentPaused"].contains(progressingCondition?.reason),
-      active.count == 1, let set = active.first,
-      set.status.available >= set.desired ?? set.replicas
+      active.count == 1, let set = active.first, set.status.available >= set.desired ?? set.replicas
     else { return nil }
     return set
   }

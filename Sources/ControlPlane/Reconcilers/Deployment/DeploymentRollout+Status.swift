@@ -217,8 +217,7 @@ extension DeploymentRollout {
   /// Returns the time until a stalled rollout exceeds its progress deadline.
   private func timeUntilProgressDeadline(_ conditions: [Condition]) -> Duration? {
     guard let deadlineDelay = spec.progressDeadlineSeconds, !isComplete,
-      let condition = conditions[Self.progressing],
-      condition.reason != "ProgressDeadlineExceeded",
+      let condition = conditions[Self.progressing], condition.reason != "ProgressDeadlineExceeded",
       let updated = condition.lastUpdateTime
     else { return nil }
     let passed = now.milliseconds - updated.milliseconds

@@ -98,8 +98,7 @@ struct DeploymentRollout {
   /// scaled down and up again.
   func podCountBounds(_ set: OwnedReplicaSet) -> PodCountBounds {
     let counts = PodCounts(
-      of: view.controlledObjects(.pod, by: set.object),
-      minReadySeconds: set.minReadySeconds,
+      of: view.controlledObjects(.pod, by: set.object), minReadySeconds: set.minReadySeconds,
       now: now)
     guard set.isObserved else { return PodCountBounds(available: 0, ready: set.replicas) }
     return PodCountBounds(
@@ -124,9 +123,7 @@ struct DeploymentRollout {
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
-        || view.controlledObjects(.pod, by: set.object).contains {
-          $0.pod?.isTerminal == false
-        }
+        || view.controlledObjects(.pod, by: set.object).contains { $0.pod?.isTerminal == false }
     }
   }
 
@@ -143,12 +140,10 @@ struct DeploymentRollout {
     updated.spec.replicas = replicas
     updated.annotate(sizeAnnotations)
     let direction = set.replicas < replicas ? "up" : "down"
-    let message =
-      "Scaled \(direction) replica set \(set.name) from \(set.replicas) to \(replicas)"
+    let message = "Scaled \(direction) replica set \(set.name) from \(set.replicas) to \(replicas)"
     return Step(
       [.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)] + guards,
-      event: hasSize
-        ? nil : PlannedEvent.normal(deployment, "ScalingReplicaSet", message))
+      event: hasSize ? nil : PlannedEvent.normal(deployment, "ScalingReplicaSet", message))
   }
 
   var sizeAnnotations: [(name: String, value: String)] {

@@ -104,9 +104,7 @@ struct DesiredPod {
 
   private mutating func nodeLabels() -> JSONValue? {
     guard pod.pod?.requirements.hasNodeConstraints == true, let object = readAndGuardObject(node)
-    else {
-      return nil
-    }
+    else { return nil }
     return ["labels": AnyKind.Object(object).metadata.labels.value]
   }
 

@@ -18,8 +18,7 @@ public struct DisruptionReconciler: Reconciler {
 
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
-    collections = .collections(
-      [.podDisruptionBudget, .pod] + WorkloadScale.kinds + definitions)
+    collections = .collections([.podDisruptionBudget, .pod] + WorkloadScale.kinds + definitions)
   }
 
   // MARK: - Watched changes

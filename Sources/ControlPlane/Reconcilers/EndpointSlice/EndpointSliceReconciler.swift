@@ -36,9 +36,7 @@ public struct EndpointSliceReconciler: Reconciler {
       else { return [] }
       return [.object(ObjectKey(.service, namespace: key.namespace, name: service))]
     case .node:
-      guard old?.meta.labels[Self.zoneLabel] != new?.meta.labels[Self.zoneLabel] else {
-        return []
-      }
+      guard old?.meta.labels[Self.zoneLabel] != new?.meta.labels[Self.zoneLabel] else { return [] }
       var keys: [WorkKey] = []
       for pod in view.pods(onNode: key.name) {
         for key in ServicePods.affectedServiceKeys(ofPod: nil, pod, in: view)
@@ -79,16 +77,13 @@ public struct EndpointSliceReconciler: Reconciler {
         desired: Self.desiredEndpoints(pods, family, in: view))
       steps += packer.sliceWriteSteps(random: &context.random)
     }
-    for slice in own
-    where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
+    for slice in own where !pods.families.contains(DiscoveryV1.EndpointSlice(slice).addressType) {
       steps.append(Step([.delete(slice)]))
     }
     return ReconcilePlan(steps)
   }
 
-  private static func slices(
-    of service: StoredObject, in view: ClusterView
-  ) -> [StoredObject] {
+  private static func slices(of service: StoredObject, in view: ClusterView) -> [StoredObject] {
     guard let key = service.objectKey else { return [] }
     let selector = LabelSelector(matchLabels: [serviceLabel: key.name])
     return view.objects(.endpointSlice, in: key.namespace, matching: selector)

@@ -30,8 +30,7 @@ public struct EndpointsReconciler: Reconciler {
     switch key.kind {
     case .service: return [.object(key)]
     case .pod: return ServicePods.affectedServiceKeys(ofPod: old, new, in: view)
-    case .endpoints:
-      return [.object(ObjectKey(.service, namespace: key.namespace, name: key.name))]
+    case .endpoints: return [.object(ObjectKey(.service, namespace: key.namespace, name: key.name))]
     default: return []
     }
   }
@@ -79,8 +78,7 @@ public struct EndpointsReconciler: Reconciler {
       pods.publishesNotReady || !$0.meta.isBeingDeleted
     }
     for pod in all where count < addressesMax {
-      guard let family = pods.families.first,
-        let address = ServicePods.address(of: pod, family)
+      guard let family = pods.families.first, let address = ServicePods.address(of: pod, family)
       else { continue }
       count += 1
       let isReady = pods.publishesNotReady || pod.pod?.isReady == true

@@ -33,8 +33,7 @@ struct PodStartCheck {
       guard let name = (reference?["name"] ?? reference?["secretName"])?.string,
         reference?["optional"] != true, name != PodConfigSources.rootCertificates
       else { return nil }
-      guard let source = view[ObjectKey(kind, namespace: namespace, name: name)]?.json
-      else {
+      guard let source = view[ObjectKey(kind, namespace: namespace, name: name)]?.json else {
         return "\(kind.name) \(name) does not exist"
       }
       let entries = [reference ?? .null] + (reference?["items"]?.array ?? [])

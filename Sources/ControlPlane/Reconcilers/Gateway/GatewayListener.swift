@@ -64,9 +64,7 @@ struct GatewayListener {
     throws(GatewayProblem) -> IngressRecord.Certificate
   {
     guard let reference, let key = GatewayAPI.referencedKey(reference, of: .secret, from: namespace)
-    else {
-      throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret")
-    }
+    else { throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret") }
     guard GatewayAPI.isReferencePermitted(key, from: GatewayAPI.gateway, in: namespace, view) else {
       throw .notPermitted(key)
     }

@@ -95,8 +95,7 @@ struct GatewayPlan {
     ]
     let old = previous.first { $0["name"]?.string == listener.name }
     return [
-      "name": .string(listener.name),
-      "attachedRoutes": .number(attachedRoutes[listener.name] ?? 0),
+      "name": .string(listener.name), "attachedRoutes": .number(attachedRoutes[listener.name] ?? 0),
       "supportedKinds": .array(
         listener.kinds.map { ["group": .string($0.group), "kind": .string($0.name)] }),
       "conditions": conditions.statusJSON(replacing: old, of: gateway.object, at: now),

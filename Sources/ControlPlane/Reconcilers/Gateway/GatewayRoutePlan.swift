@@ -79,9 +79,7 @@ struct GatewayRoutePlan {
     throws(GatewayProblem) -> IngressRoute.Backend
   {
     guard let service = GatewayAPI.referencedKey(reference, of: .service, from: key.namespace)
-    else {
-      throw GatewayProblem("InvalidKind", "a backend must be a Service")
-    }
+    else { throw GatewayProblem("InvalidKind", "a backend must be a Service") }
     let isGRPC = key.kind == GatewayAPI.grpcRoute
     let kind = isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute
     guard GatewayAPI.isReferencePermitted(service, from: kind, in: key.namespace, view)

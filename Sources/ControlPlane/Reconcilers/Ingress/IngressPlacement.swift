@@ -48,8 +48,7 @@ struct IngressPlacement {
         IngressFault(
           .notServed,
           "\(cause); Keelson cannot enforce the access restrictions of this Ingress, "
-            + "so install a controller that can"
-        ))
+            + "so install a controller that can"))
     }
     let fix =
       classes.first.map { "set ingressClassName to \($0.meta.name)" }

@@ -67,9 +67,7 @@ struct ServingNodes {
 
   private mutating func selectNodes(
     of ingressClass: StoredObject, for name: String, in view: ClusterView
-  )
-    -> [StoredObject]
-  {
+  ) -> [StoredObject] {
     func hasRecord(_ node: StoredObject) -> Bool {
       view[.desiredIngress(node: node.meta.name, name: name)] != nil
     }

@@ -57,8 +57,7 @@ extension JobProgress {
     if pods.contains(where: { $0.isActive || $0.isTerminating || $0.isTracked }) { return nil }
     setCondition(.init(verdict.result.rawValue, "True", reason, message), &status)
     switch verdict.result {
-    case .failed:
-      return .warning(job, reason, message)
+    case .failed: return .warning(job, reason, message)
     case .complete:
       // The clock of the leader that started the Job may be ahead of this one's.
       status.completionTime = max(now, startTime ?? now)

@@ -75,9 +75,7 @@ struct JobProgress {
     var found: [Int64: JobPod] = [:]
     for pod in unlisted where pod.hasFailed {
       guard let index = pod.index, !activeIndexes.contains(index), !counts.isIndexFinished(index)
-      else {
-        continue
-      }
+      else { continue }
       if pod.attempts.total > found[index]?.attempts.total ?? 0 { found[index] = pod }
     }
     return found

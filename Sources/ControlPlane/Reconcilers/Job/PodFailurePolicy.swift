@@ -29,9 +29,7 @@ struct PodFailurePolicy {
 
   private static func exitCodeMatchMessage(
     of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule
-  )
-    -> String?
-  {
+  ) -> String? {
     guard let codes = rule.onExitCodes else { return nil }
     for container in JobPod.containerStatuses(of: pod) {
       let name = container.name
@@ -46,9 +44,7 @@ struct PodFailurePolicy {
 
   private static func conditionMatchMessage(
     of pod: StoredObject, _ rule: BatchV1.PodFailurePolicyRule
-  )
-    -> String?
-  {
+  ) -> String? {
     let patterns = rule.onPodConditions
     let found = CoreV1.Pod(pod).status.conditions.first { condition in
       patterns.contains { $0.type == condition.type && $0.status == condition.status }

@@ -37,8 +37,7 @@ struct RemainingNamespaceContent {
   private var content: Condition {
     guard !counts.isEmpty else {
       return .init(
-        "NamespaceContentRemaining", "False", "ContentRemoved",
-        "All content successfully removed")
+        "NamespaceContentRemaining", "False", "ContentRemoved", "All content successfully removed")
     }
     let texts = counts.map { kind, count in
       "\(kind.plural).\(kind.group) has \(count) resource instances"
@@ -59,7 +58,6 @@ struct RemainingNamespaceContent {
     }
     return .init(
       "NamespaceFinalizersRemaining", "True", "SomeFinalizersRemain",
-      "Some content in the namespace has finalizers remaining: "
-        + texts.joined(separator: ", "))
+      "Some content in the namespace has finalizers remaining: " + texts.joined(separator: ", "))
   }
 }

@@ -108,9 +108,7 @@ struct NodeObjectUpdate {
       if old != "True", new == "True" { reasons.append(startReason) }
       if old == "True", new == "False" { reasons.append(endReason) }
     }
-    return reasons.first.map {
-      PlannedEvent.normal(node, $0, "Node \(name) status is now: \($0)")
-    }
+    return reasons.first.map { PlannedEvent.normal(node, $0, "Node \(name) status is now: \($0)") }
   }
 
   private static let pressureEvents = [
@@ -179,8 +177,7 @@ struct NodeObjectUpdate {
     case ("DiskPressure", false): ("KubeletHasNoDiskPressure", "kubelet has no disk pressure")
     case ("PIDPressure", true):
       ("KubeletHasInsufficientPID", "kubelet has insufficient PID available")
-    case ("PIDPressure", false):
-      ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
+    case ("PIDPressure", false): ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
     default: nil
     }
   }

@@ -14,9 +14,7 @@ struct TaintEviction {
 
   private var isUnresponsive: Bool { !liveness.isResponsive }
 
-  private var taints: [Taint] {
-    (node.node?.taints ?? []).filter { $0.effect == .noExecute }
-  }
+  private var taints: [Taint] { (node.node?.taints ?? []).filter { $0.effect == .noExecute } }
 
   func plan(for pods: ArraySlice<StoredObject>, in view: ClusterView) -> ReconcilePlan {
     var plan = ReconcilePlan(order: .independent)

@@ -109,7 +109,6 @@ public struct MirrorPodReconciler: Reconciler {
     let references = PodReferences(of: CoreV1.Pod { $0.spec = spec })
     return spec.volumes.flatMap(\.json.members).allSatisfy { volumeFields.contains($0.name) }
       && spec.serviceAccountName.isEmpty && spec.serviceAccount.isEmpty
-      && spec.resourceClaims.isEmpty
-      && references.secrets.isEmpty && references.configMaps.isEmpty
+      && spec.resourceClaims.isEmpty && references.secrets.isEmpty && references.configMaps.isEmpty
   }
 }

@@ -65,8 +65,7 @@ struct PodFailureEvents {
     case "Pending": return makeFailureEvent(message, reason: reason)
     case "Failed" where message.hasPrefix(Self.rejectionPrefix):
       return .warning(pod, reason, String(message.dropFirst(Self.rejectionPrefix.count)))
-    case "Failed" where reason == "DeadlineExceeded":
-      return .normal(pod, reason, message)
+    case "Failed" where reason == "DeadlineExceeded": return .normal(pod, reason, message)
     default: return nil
     }
   }

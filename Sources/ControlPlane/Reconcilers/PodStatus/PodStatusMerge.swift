@@ -14,9 +14,8 @@ struct PodStatusMerge {
 
   /// The only conditions that the node owns.
   static let nodeConditions =
-    [
-      "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget",
-    ] + transientConditions
+    ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget"]
+    + transientConditions
 
   /// These are removed when the node no longer reports them.
   private static let transientConditions = ["PodResizePending", "PodResizeInProgress"]

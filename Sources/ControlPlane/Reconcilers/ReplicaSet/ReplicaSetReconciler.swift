@@ -112,8 +112,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var counts: [String: Int] = [:]
     for set in sets {
-      for pod in view.controlledObjects(.pod, by: set)
-      where pod.isActivePod {
+      for pod in view.controlledObjects(.pod, by: set) where pod.isActivePod {
         if let node = pod.pod?.node, !node.isEmpty { counts[node, default: 0] += 1 }
       }
     }

@@ -180,9 +180,7 @@ struct SchedulerIndex: ViewIndex {
     for (key, assumed) in former {
       guard assumedPods[key]?.node != assumed.node,
         AssignedPod(bound: view[key])?.node != assumed.node
-      else {
-        continue
-      }
+      else { continue }
       changes.recordRemoval(of: assumed.resident, from: assumed.node)
     }
   }

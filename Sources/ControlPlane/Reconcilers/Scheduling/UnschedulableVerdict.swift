@@ -73,9 +73,7 @@ struct UnschedulableVerdict: Equatable {
     }
     var json = JSONObject()
     json["nodes"] = .object(nodes)
-    if results.count > listedMax {
-      json["more"] = .number(Int64(results.count - listedMax))
-    }
+    if results.count > listedMax { json["more"] = .number(Int64(results.count - listedMax)) }
     return json
   }
 }

@@ -60,9 +60,7 @@ public struct FlowControlReconciler: Reconciler {
     default: isAutoUpdated = mandatory.contains(existing.meta.name)
     }
     guard isAutoUpdated, !existing.meta.isBeingDeleted, existing.json["spec"] != desired["spec"]
-    else {
-      return nil
-    }
+    else { return nil }
     var object = existing.json
     object["spec"] = desired["spec"]
     return Step([.update(from: existing, to: object)])

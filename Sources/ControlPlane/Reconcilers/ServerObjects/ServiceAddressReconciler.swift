@@ -38,8 +38,7 @@ public struct ServiceAddressReconciler: Reconciler {
 
   private static func affectedWorkKeys(for changed: StoreKey?) -> [WorkKey] {
     switch changed {
-    case .allocation(.clusterAddress, let address):
-      [.object(ObjectKey(.ipAddress, name: address))]
+    case .allocation(.clusterAddress, let address): [.object(ObjectKey(.ipAddress, name: address))]
     case .object(let key) where key == Self.range || key.kind == .ipAddress: [.object(key)]
     default: []
     }
@@ -61,9 +60,7 @@ public struct ServiceAddressReconciler: Reconciler {
   private static func planAllocationRelease(_ key: StoreKey, in view: ClusterView) -> ReconcilePlan
   {
     guard let allocation = view[key], let service = missingServiceKey(of: allocation, in: view)
-    else {
-      return .nothing
-    }
+    else { return .nothing }
     guard view.syncedRevision >= allocation.modRevision else {
       return .waiting(for: allocation.modRevision)
     }

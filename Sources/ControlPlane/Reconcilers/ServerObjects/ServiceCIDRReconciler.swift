@@ -79,8 +79,7 @@ public struct ServiceCIDRReconciler: Reconciler {
     let others = view.objects(.serviceCIDR).filter { !$0.meta.isBeingDeleted }.flatMap(ranges)
     for allocation in view.objects(in: .allocations) {
       guard case .allocation(.clusterAddress, let text) = allocation.key,
-        let address = IPAddress(text),
-        own.contains(where: { $0.contains(address) }),
+        let address = IPAddress(text), own.contains(where: { $0.contains(address) }),
         !others.contains(where: { $0.contains(address) })
       else { continue }
       return address

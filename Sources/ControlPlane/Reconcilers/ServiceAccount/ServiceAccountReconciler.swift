@@ -57,9 +57,7 @@ public struct RootCertificatePublisher: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> ReconcilePlan {
     guard !certificates.isEmpty, let namespace = PerNamespaceObject.activeNamespace(key, in: view)
-    else {
-      return .nothing
-    }
+    else { return .nothing }
     let key = ObjectKey(.configMap, namespace: namespace, name: Self.configMapName)
     let old = view[key]
     var map = CoreV1.ConfigMap(old?.json ?? key.emptyObject)

@@ -95,9 +95,7 @@ struct StatefulSetClaims {
 
   private func existingClaim(
     from template: CoreV1.PersistentVolumeClaim, of identity: StatefulPodIdentity
-  )
-    -> StoredObject?
-  {
+  ) -> StoredObject? {
     view[statefulSet.siblingKey(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 

@@ -96,9 +96,7 @@ extension Explainer {
   /// waiting.
   private func explainFinalizerWait(
     of object: StoredObject, by finalizer: String, visited: Set<StoreKey>
-  )
-    -> Explanation?
-  {
+  ) -> Explanation? {
     let others: [StoredObject]
     switch finalizer {
     case GarbageCollector.foregroundFinalizer:

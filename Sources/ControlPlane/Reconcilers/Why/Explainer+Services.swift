@@ -76,9 +76,7 @@ extension Explainer {
   /// likely the intended one.
   private func explainSelectorMismatch(
     of selector: [(String, String)], inNamespaceOf service: StoredObject
-  )
-    -> Explanation
-  {
+  ) -> Explanation {
     let text = selector.map { "\($0)=\($1)" }.joined(separator: ",")
     var explanation = Explanation("no pod in its namespace has the labels \(text)")
     let pods = view.objects(.pod, in: service.meta.namespace).filter(\.isActivePod)

@@ -36,8 +36,7 @@ struct PodControl {
 
   /// `message` replaces the event's usual text.
   func deleteStep(_ pod: StoredObject, message: String? = nil) -> Step {
-    makeStepWithEvent(
-      .delete(pod), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
+    makeStepWithEvent(.delete(pod), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
   /// Replaces the steps that would create an object that the owner's selector does not match with
@@ -45,9 +44,7 @@ struct PodControl {
   /// an object would be released and recreated forever.
   func droppingUnselectedCreations(
     _ steps: [Step], by selector: LabelSelector, in view: ClusterView
-  )
-    -> [Step]
-  {
+  ) -> [Step] {
     let selected = steps.filter { step in
       guard case .create(let kind, let object)? = step.intents.first,
         kind == .pod || kind == .controllerRevision

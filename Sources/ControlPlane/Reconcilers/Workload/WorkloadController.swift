@@ -47,9 +47,7 @@ extension WorkloadController {
     if key.kind == kind { return [.object(key)] }
     var affected: [StoredObject] = []
     if owns.contains(key.kind) {
-      affected = [old, new].compactMap {
-        $0.flatMap { view.controller(of: $0, kind) }
-      }
+      affected = [old, new].compactMap { $0.flatMap { view.controller(of: $0, kind) } }
       if let new, needsAdoptionCheck(new, after: old) {
         affected += owners(selecting: new, in: view)
       }

@@ -31,8 +31,7 @@ public struct RouteFilter: Hashable, Sendable {
 
   /// Responds with 403 to the clients outside of the ranges, or to those inside them.
   public static func restrictClients(_ ranges: [IPRange], areAllowed: Bool) -> Self {
-    Self(
-      "clients", ["ranges": .strings(ranges.map(\.description)), "allowed": .bool(areAllowed)])
+    Self("clients", ["ranges": .strings(ranges.map(\.description)), "allowed": .bool(areAllowed)])
   }
 
   /// Requires the password of one of `IngressPolicy.users`.

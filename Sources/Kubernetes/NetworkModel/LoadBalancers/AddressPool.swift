@@ -38,8 +38,7 @@ public struct AddressPool: Equatable, Sendable {
     if let range = IPRange(text) { return range.first...range.last }
     let ends = text.split(byte: "-", maxSplits: 1, omittingEmptySubsequences: false)
     guard let first = IPAddress(String(ends[0])),
-      let last = IPAddress(String(ends[ends.count - 1])),
-      first.family == last.family, first <= last
+      let last = IPAddress(String(ends[ends.count - 1])), first.family == last.family, first <= last
     else { return nil }
     return first...last
   }

@@ -24,9 +24,7 @@ struct ObjectRestoration {
   private static let jobUIDLabels = ["controller-uid", "batch.kubernetes.io/controller-uid"]
   private static let selectedNode = "volume.kubernetes.io/selected-node"
   static let boundAnnotation = "pv.kubernetes.io/bind-completed"
-  private static let bindingAnnotations = [
-    boundAnnotation, "pv.kubernetes.io/bound-by-controller",
-  ]
+  private static let bindingAnnotations = [boundAnnotation, "pv.kubernetes.io/bound-by-controller"]
 
   init(
     of last: JSONObject, at key: ObjectKey, deletion: HistoryIndex.Entry,
@@ -96,9 +94,7 @@ struct ObjectRestoration {
   /// the garbage collector delete the object again.
   static func currentOwnerReferences(
     _ owners: [MetaV1.OwnerReference], of key: ObjectKey, in view: ClusterView
-  )
-    -> [MetaV1.OwnerReference]
-  {
+  ) -> [MetaV1.OwnerReference] {
     // A StatefulSet makes a pod the owner of a claim only to delete the claim with it.
     owners.filter { $0.kind != "Pod" || key.kind != .persistentVolumeClaim }.compactMap { owner in
       guard let kind = view.types.storedKind(apiVersion: owner.apiVersion, name: owner.kind),

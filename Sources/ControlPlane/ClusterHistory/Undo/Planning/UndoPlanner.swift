@@ -44,8 +44,7 @@ struct UndoPlanner {
     plan.forecast = forecast.effects
     plan.predictsFailure =
       forecast.changes.count < writes.count
-      || !readiness.workloads.isDisjoint(
-        with: forecast.problems.compactMap(\.key))
+      || !readiness.workloads.isDisjoint(with: forecast.problems.compactMap(\.key))
   }
 
   private var view: ClusterView { reader.request.view }
@@ -113,9 +112,7 @@ struct UndoPlanner {
   /// Returns the object to write instead of a deleted one, or nil if there is none.
   private mutating func restoredObject(
     _ last: JSONObject, _ undo: ObjectUndo, _ deletion: HistoryIndex.Entry
-  )
-    throws -> JSONObject?
-  {
+  ) throws -> JSONObject? {
     let title = reader.displayName(of: undo.key)
     let restoration = try ObjectRestoration(
       of: last, at: undo.key, deletion: deletion, selection, reader)

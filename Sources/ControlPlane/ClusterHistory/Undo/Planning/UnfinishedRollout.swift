@@ -18,8 +18,7 @@ struct UnfinishedRollout {
   init(of key: ObjectKey, at revision: Int64, _ reader: HistoryReader) throws {
     self.reader = reader
     guard [.deployment, .statefulSet].contains(key.kind),
-      let entry = reader.entry(of: key, at: revision),
-      entry.operation.leavesActive
+      let entry = reader.entry(of: key, at: revision), entry.operation.leavesActive
     else { return }
     let object = try reader.storedObject(entry)
     if key.kind == .statefulSet {

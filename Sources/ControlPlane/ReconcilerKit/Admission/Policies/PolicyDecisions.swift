@@ -102,9 +102,7 @@ public struct PolicyDecisions {
 
   private static func message(
     of validation: AdmissionPolicy.Validation, _ evaluator: inout ExpressionEvaluator
-  )
-    -> String
-  {
+  ) -> String {
     let staticMessage = trimmed(validation.message)
     let fallback =
       staticMessage.isEmpty
@@ -168,7 +166,6 @@ public struct PolicyDecisions {
   }
 
   private static func describe(_ policy: AdmissionPolicy, _ binding: PolicyBinding?) -> String {
-    "\(policy.kindName) '\(policy.name)'"
-      + (binding.map { " with binding '\($0.name)'" } ?? "")
+    "\(policy.kindName) '\(policy.name)'" + (binding.map { " with binding '\($0.name)'" } ?? "")
   }
 }

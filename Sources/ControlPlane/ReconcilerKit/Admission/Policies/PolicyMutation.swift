@@ -20,9 +20,7 @@ public struct PolicyMutation: Sendable {
   /// `inputs` must have been built from `object`.
   public func apply(
     to object: JSONObject, of kind: Kind, _ inputs: ExpressionInputs, in policy: AdmissionPolicy
-  )
-    throws(ExpressionFailure) -> JSONObject
-  {
+  ) throws(ExpressionFailure) -> JSONObject {
     var evaluator = ExpressionEvaluator(
       inputs, variables: policy.variables, budget: ExpressionEvaluator.Budget.binding)
     let value = try evaluator.value(of: expression)

@@ -54,9 +54,7 @@ struct Preemption {
     for offset in snapshot.nodes.indices where choices.count < Self.choicesMax {
       let nodeIndex = (first + offset) % snapshot.nodes.count
       guard snapshot.nodes[nodeIndex].assignedPods.contains(where: { $0.priority < priorityLimit })
-      else {
-        continue
-      }
+      else { continue }
       switch selectVictims(at: nodeIndex, in: snapshot, earlierVictims, &budgets) {
       case .success(let choice): choices.append(choice)
       case .failure(.budget): failure = .budget

@@ -85,8 +85,7 @@ struct VolumeFilter {
     var choices: [(claim: VolumeClaim, volume: PersistentVolume?)] = []
     for case (let claim, .unbound(let volumes, let storage, _)) in claimStates {
       let volume = volumes.first { volume in
-        volume.isReachable(from: node.meta)
-          && !choices.contains { $0.volume?.name == volume.name }
+        volume.isReachable(from: node.meta) && !choices.contains { $0.volume?.name == volume.name }
       }
       guard volume != nil || storage.canProvision(on: node.meta) else { return nil }
       choices.append((claim, volume))

@@ -105,9 +105,7 @@ struct NodeVolumeAttachment {
       if operation.outcome == .deleted { return Step([desiredVolumeIntent(.detaching, .release)]) }
       let key = ObjectKey(.node, name: node)
       guard view[key].map(PodGarbageCollector.isOutOfService) ?? !view.isUnreadable(.object(key))
-      else {
-        return nil
-      }
+      else { return nil }
       return Step(
         [desiredVolumeIntent(.detaching, .release)], guards: [.unchangedOrAbsent(key, in: view)])
     case .detaching:
