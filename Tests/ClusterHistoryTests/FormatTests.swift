@@ -32,7 +32,7 @@ import Testing
     }
   }
 
-  @Test func `an earlier release reads gaps for all namespaces, and this one per namespace`()
+  @Test func `the manifest has per-namespace gaps, and global gaps for older releases`()
     throws
   {
     func gap(_ cause: HistoryGap.Cause, _ after: Int64, _ through: Int64) -> HistoryGap {

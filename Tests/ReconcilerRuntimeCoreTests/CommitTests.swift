@@ -41,7 +41,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
 }
 
 @Suite struct `Commits` {
-  @Test func `sequential steps are committed one at a time`() {
+  @Test func `the steps of a sequential plan are committed one at a time`() {
     let stage = ComponentHarness()
     let reconciler = ScriptedReconciler { view in
       exists("c", view) ? .nothing : ReconcilePlan([put("a"), put("b"), put("c")])
@@ -58,7 +58,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(process.heldCalls.isEmpty)
   }
 
-  @Test func `independent steps are committed concurrently, up to the limit`() {
+  @Test func `independent steps of a plan are committed concurrently, up to the limit`() {
     let stage = ComponentHarness()
     let names = (0..<10).map { "p\($0)" }
     let reconciler = ScriptedReconciler { view in
@@ -156,7 +156,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(stage.pods().count == 2)
   }
 
-  @Test func `a step that the registry rejects is reported and retried with backoff`() {
+  @Test func `a write that the registry rejects is reported and retried with backoff`() {
     let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
     let reconciler = ScriptedReconciler { _ in
@@ -241,7 +241,7 @@ private func exists(_ uid: String, _ view: ClusterView) -> Bool {
     #expect(events.allSatisfy { $0.value.text.contains("\"script-controller\"") })
   }
 
-  @Test func `a step that is too large for one Txn is not sent`() {
+  @Test func `a planned write that is too large for one transaction is not sent`() {
     let stage = ComponentHarness()
     var step = put("a")
     step.intents += (0..<128).map {
@@ -291,12 +291,12 @@ func node(_ name: String) -> Bytes {
     return stage.createdPodCount == 2 * nodes
   }
 
-  @Test func `the delay is ten times the duration of the last write, and at most one second`() {
+  @Test func `changes are batched for ten times the last write duration, up to a second`() {
     #expect(!acts(afterWriteOf: 20, within: 199) && acts(afterWriteOf: 20, within: 200))
     #expect(acts(nodes: 200, afterWriteOf: 3000, within: 1000))
   }
 
-  @Test func `a single workload is delayed only slightly`() {
+  @Test func `batching delays the change of a single workload by at most 10 ms`() {
     #expect(acts(nodes: 1, afterWriteOf: 500, within: 10))
   }
 

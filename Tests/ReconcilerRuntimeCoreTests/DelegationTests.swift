@@ -67,7 +67,7 @@ import Testing
     [Self.nodeKey, Self.extraKey].flatMap { stage.store.keys(under: $0.bytes) }.map(\.modRevision)
   }
 
-  @Test func `a step waits for an API server and is then committed atomically`() throws {
+  @Test func `a write waits for admission by an API server, and then commits atomically`() throws {
     try addWebhook()
     let process = start()
     #expect(revisions.isEmpty)
@@ -75,7 +75,7 @@ import Testing
     #expect(revisions == [stage.store.revision, stage.store.revision] && process.delegated.isEmpty)
   }
 
-  @Test func `a step's guards still apply after it waited for admission`() throws {
+  @Test func `a write's preconditions still apply after it waited for admission`() throws {
     try addWebhook()
     let process = start()
     stage.store.put(Self.blocker, "{}")
@@ -83,7 +83,7 @@ import Testing
     #expect(revisions.isEmpty && process.component.status.reconcilers[0].counters.conflicts == 1)
   }
 
-  @Test func `a step is fenced if leadership is lost while it waits for admission`() throws {
+  @Test func `a write is not committed if leadership is lost while it awaits admission`() throws {
     try addWebhook()
     let first = start()
     first.isPaused = true
@@ -97,7 +97,7 @@ import Testing
   }
 
   @Test(arguments: [DelegatedStep.AdmissionOutcome.outdated, .rejected(.failed("no"))])
-  func `a step that is not admitted is planned again`(outcome: DelegatedStep.AdmissionOutcome)
+  func `a write that is not admitted is planned again`(outcome: DelegatedStep.AdmissionOutcome)
     throws
   {
     try addWebhook()
@@ -128,7 +128,7 @@ import Testing
     #expect(start().delegated.count == delegatedCount && revisions.isEmpty == (delegatedCount == 1))
   }
 
-  @Test func `a step is sent to an API server if a policy uses the authorizer`() throws {
+  @Test func `a write is sent to an API server if a policy uses the authorizer`() throws {
     try addPolicy("authorizer.path('/healthz').check('get').allowed()")
     #expect(start().delegated.count == 1)
   }

@@ -91,7 +91,7 @@ extension Process {
     #expect(fourth.component.status.lease != nil && second.filler.isActive)
   }
 
-  @Test func `the fence rejects a late write from a leader that was paused`() {
+  @Test func `a late write from a leader that was paused fails the leader check`() {
     let stage = ComponentHarness()
     let (first, second) = (stage.start(), stage.start())
     stage.advance(.seconds(1))
@@ -197,7 +197,7 @@ extension Process {
 
 @Suite struct `A commit with an unknown outcome` {
   @Test(arguments: [true, false])
-  func `the leader gives up its candidate key, and nothing is created twice`(wasApplied: Bool) {
+  func `a leader resigns if a commit times out, and creates nothing twice`(wasApplied: Bool) {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))
@@ -218,7 +218,7 @@ extension Process {
     #expect(process.filler.counters.unknownOutcomes == 1)
   }
 
-  @Test func `the fence rejects the write if it arrives later`() {
+  @Test func `a timed-out write that reaches the store later fails the leader check`() {
     let stage = ComponentHarness()
     let process = stage.start()
     stage.advance(.seconds(1))

@@ -23,7 +23,7 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
 }
 
 @Suite struct `Comparing a list with the cache` {
-  @Test func `the changes are the added, modified and deleted keys`() throws {
+  @Test func `comparing a list with the cache finds added, modified and deleted keys`() throws {
     let known = try [object(1, mod: 3), object(2, mod: 4), object(4, mod: 5), object(6, mod: 6)]
     let found = [value(0, mod: 9), value(2, mod: 4), value(4, mod: 8), value(5, mod: 7)]
     let changes = Informer.changes(found, against: known[...])

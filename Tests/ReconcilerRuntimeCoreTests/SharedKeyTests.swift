@@ -19,8 +19,7 @@ import Testing
     return count
   }
 
-  @Test func `30 Deployments of 10 take at most one and a half times as long under a quota`() throws
-  {
+  @Test func `a quota slows the creation of 30 Deployments of 10 pods by at most 50%`() throws {
     let counts = try [false, true].map { hasQuota in
       let harness = try ComponentHarness.withNamespaces()
       if hasQuota {

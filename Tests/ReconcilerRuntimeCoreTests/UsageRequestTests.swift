@@ -46,7 +46,7 @@ private struct UsageRequester: Reconciler {
     harness.settle()
   }
 
-  @Test func `usage is requested once, each response is delivered once, and memory is kept`() {
+  @Test func `each usage response is delivered once, with the state of the previous plan`() {
     harness.setDesiredCount(1)
     harness.settle()
     #expect(process.tickets.count == 1)
@@ -56,7 +56,7 @@ private struct UsageRequester: Reconciler {
     #expect(counts == ["1", "2"])
   }
 
-  @Test func `a rejected write keeps the usage response but discards the new memory`() {
+  @Test func `a rejected write is retried with the same usage response and the old state`() {
     process.rejection = { if case .txn = $0 { .permissionDenied } else { nil } }
     respond(0)
     process.rejection = { _ in nil }

@@ -182,7 +182,7 @@ import Testing
     #expect(after.meta.uid != before.meta.uid && after.json["rules"] == before.json["rules"])
   }
 
-  @Test func `view is aggregated into edit, and edit into admin`() throws {
+  @Test func `the view role is aggregated into edit, and the edit role into admin`() throws {
     var world = world([RoleAggregationReconciler()])
     func allows(_ role: String, _ verb: String, _ resource: String) throws -> Bool {
       let rules = PolicyRule.rules(of: try self.role(world, role).json)

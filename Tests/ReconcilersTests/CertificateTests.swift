@@ -71,7 +71,7 @@ import Testing
     #expect(serving.alternativeNames.map(\.value) == ["n1", "N2", Bytes([192, 0, 2, 1])])
   }
 
-  @Test func `any bytes are either parsed or rejected`() throws {
+  @Test func `a truncated or corrupted certificate request does not crash the parser`() throws {
     let der = try #require(CertificateRequestNames(pem: Bytes(Samples.serving))).der.array
     func isRead(_ der: [UInt8]) -> Bool {
       let text = Base64.encode(Bytes(der))

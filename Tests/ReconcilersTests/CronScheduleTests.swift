@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test func `any text is rejected, or gives times on which both searches agree`() {
+  @Test func `a random schedule is rejected, or its next and previous times agree`() {
     let samples = [
       "*/5 1-3,7 ? jan-dec/2 sun", "TZ=Asia/Gaza 0 0 29 2 *", "@every 1h1.5s", "@daily",
     ]

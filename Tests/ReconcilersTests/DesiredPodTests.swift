@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func `more claims than one transaction can compare are added in several`() {
+  @Test func `a pod with 140 claims is dispatched in several transactions`() {
     var scenario = NodeScenario([PodDispatcher()])
     let volumes = (0..<140).map {
       ["persistentVolumeClaim": ["claimName": .string("c\($0)")]] as JSONValue

@@ -164,7 +164,7 @@ import Testing
     #expect(scenario.view[.desiredPod(node: "n2", uid: "second")] != nil)
   }
 
-  @Test func `a view that has not seen the pod yet does not stop it`() throws {
+  @Test func `a dispatcher whose cache does not have a pod yet does not stop the pod`() throws {
     var now = NodeScenario([dispatcher])
     now.put(podObject("p", node: "n1"))
     now.runUntilIdle()

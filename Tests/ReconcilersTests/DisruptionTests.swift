@@ -122,7 +122,7 @@ import Testing
     }
   }
 
-  @Test func `a budget is enforced even if its status and the evicting view are stale`() throws {
+  @Test func `an eviction respects the budget even if its status and the cache are stale`() throws {
     var world = world(["maxUnavailable": 1])
     let pods = Array(world.store.objects(.pod))
     var context = PlanContext(now: world.now, random: PRNG(seed: 1))

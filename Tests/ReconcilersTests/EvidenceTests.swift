@@ -39,7 +39,7 @@ import Testing
     #expect(partial.sentence == "deployment/web has 2 of 2 pods available.")
   }
 
-  @Test mutating func `an Ingress and a ConfigMap need only their own namespace`() throws {
+  @Test mutating func `explaining an Ingress or ConfigMap reads only its namespace`() throws {
     let backend: JSONValue = ["service": ["name": "web", "port": ["number": 80]]]
     let metadata: JSONValue = ["name": "shop", "namespace": "default"]
     scene.run(

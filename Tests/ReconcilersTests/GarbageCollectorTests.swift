@@ -170,7 +170,7 @@ import Testing
     #expect(to["metadata"]?["finalizers"] == nil)
   }
 
-  @Test func `a stale view does not conclude that no dependent is left`() {
+  @Test func `a stale cache does not make the collector assume that no dependent is left`() {
     for finalizer in ["foregroundDeletion", "orphan"] {
       let owner = Self.object("Deployment", "d", revision: 9, Self.terminating(finalizer))
       #expect(plan(owner, syncedRevision: 8) == .waiting(for: 9))
@@ -251,7 +251,7 @@ import Testing
   static let propagations: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
 
   @Test(arguments: 1...9 as ClosedRange<UInt64>)
-  func `a deployment is deleted with its propagation policy, even with stale views`(seed: UInt64) {
+  func `a deployment is deleted with its propagation policy, even with stale caches`(seed: UInt64) {
     let propagation = Self.propagations[Int(seed) % 3]
     var world = World(
       [DeploymentReconciler(), GarbageCollector(), ReplicaSetReconciler()], seed: seed)
@@ -294,7 +294,7 @@ import Testing
   }
 
   @Test(arguments: 1...10 as ClosedRange<UInt64>)
-  func `a stale view never deletes an object that has an owner`(seed: UInt64) {
+  func `an object that has an owner is never deleted because of a stale cache`(seed: UInt64) {
     var world = World([GarbageCollector(), ReplicaSetReconciler()], seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     for number in 0..<4 {

@@ -43,7 +43,7 @@ import Testing
     world.edit(own, ["metadata", "annotations"], [IngressClasses.nodeSelector: .string(text)])
   }
 
-  @Test func `records follow changes of the class and the nodes, even with stale views`() {
+  @Test func `Ingress records track class and node changes, even with stale caches`() {
     for seed in 1...20 as ClosedRange<UInt64> {
       var world = world(seed: seed)
       for selector in ["name=n1", "", "name=n2"] {

@@ -243,7 +243,7 @@ import Testing
     #expect(scene.status?["active"] == nil && scene.status?["terminating"] == 2)
   }
 
-  @Test func `a view that does not have the Job yet does not remove its pods' finalizers`() {
+  @Test func `a Job's pods keep their finalizers if the cache does not have the Job yet`() {
     let scene = BatchWorld(.job, "")
     var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
     let plan = JobReconciler().reconcile(

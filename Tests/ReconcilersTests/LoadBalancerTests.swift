@@ -169,7 +169,7 @@ extension World {
     #expect(world.why("a").contains("it is locked"))
   }
 
-  @Test func `there is exactly one load balancer or none, after a kill at any step`() throws {
+  @Test func `a crash at any point never leaves more than one load balancer`() throws {
     for seed: UInt64 in 0..<60 {
       var world = try World(provider: "/cloud", seed: seed)
       var (random, outcomeRandom) = (PRNG(seed: seed), PRNG(seed: ~seed))

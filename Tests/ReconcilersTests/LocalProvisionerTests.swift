@@ -19,7 +19,7 @@ import Testing
   }
 
   @Test(arguments: 1...6 as ClosedRange<UInt64>)
-  func `provisioning converges with stale views and with a restart after every write`(seed: UInt64)
+  func `provisioning converges with stale caches and with a restart after every write`(seed: UInt64)
   {
     var scene = Scene(seed: seed)
     scene.world.restartsAfterEachWrite = seed % 2 == 0

@@ -122,7 +122,7 @@ import Testing
     #expect(conditions.list.count == 5)
   }
 
-  @Test func `a namespace counts as empty only in a view that has reached its deletion`() {
+  @Test func `a namespace counts as empty only in a cache that has reached its deletion`() {
     #expect(plan([namespace()], syncedRevision: 8) == .waiting(for: 9))
     guard
       case .update(_, let to)? = plan([namespace()], syncedRevision: 9).steps.first?.intents.first

@@ -25,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func `peer records are written before the first policies`() {
+  @Test func `pod and namespace records are written before the first policy record`() {
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `records exist only with a policy, and no pod is missed while it is replaced`() {
+  @Test func `policy records exist only with a policy, and replacing it misses no pod`() {
     for seed in 1...60 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))

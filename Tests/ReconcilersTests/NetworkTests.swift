@@ -44,7 +44,7 @@ import Testing
     return found.sorted()
   }
 
-  @Test func `records follow their objects, even with stale views`() {
+  @Test func `network records are updated with their objects, even with stale caches`() {
     let slice = ObjectKey(.endpointSlice, namespace: "kube-system", name: "own")
     let node = ObjectKey(.node, name: "n1")
     for seed in 1...20 as ClosedRange<UInt64> {

@@ -36,7 +36,8 @@ import Testing
     return cohort(Dictionary(uniqueKeysWithValues: labels), spec: specs[random.randomBelow(3)])
   }
 
-  @Test(arguments: 0..<UInt64(20)) func `the index misses no cohort that a term selects`(
+  @Test(arguments: 0..<UInt64(20))
+  func `the index finds every pod class that an affinity term selects`(
     seed: UInt64
   ) {
     func selects(_ holder: PodEquivalenceClass, _ other: PodEquivalenceClass) -> Bool {

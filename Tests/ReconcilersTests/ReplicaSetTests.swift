@@ -343,7 +343,7 @@ import Testing
   // MARK: - Randomized scenarios
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `the pods never exceed the desired replicas, even with stale views`(seed: UInt64) {
+  func `the pods never exceed the desired replicas, even with stale caches`(seed: UInt64) {
     var world = World([reconciler], seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.create(.object(set(4, [(["metadata", "uid"], nil)]).json))

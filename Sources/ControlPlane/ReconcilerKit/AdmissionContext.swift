@@ -9,7 +9,7 @@ public struct AdmissionContext: Sendable {
   /// Set only in an API server. Elsewhere, a write that needs it fails with
   /// `Rejection.needsAPIServer`.
   public var server: ServerInputs?
-  /// The kinds that the view caches completely. A policy with params of these kinds needs no API
+  /// The kinds whose objects are all in the cache. A policy with params of these kinds needs no API
   /// server.
   public var cachedKinds: Set<Kind> = []
   /// Whether webhooks and policies are skipped, because they have seen the request in another form,

@@ -6,7 +6,7 @@ extension ClusterView {
   /// Applies a transaction at the given revision, as the store would. If a compare fails, throws
   /// and changes nothing. Used by tests and tools that run without a store.
   ///
-  /// The revision must be higher than every revision in the view.
+  /// The revision must be higher than every revision in the cache.
   public mutating func apply(
     _ transaction: ObjectTransaction, at revision: Int64
   ) throws(CompareFailure) {

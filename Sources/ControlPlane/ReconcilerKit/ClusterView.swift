@@ -12,10 +12,10 @@ public struct ClusterView: Sendable {
   private var byCollection: [KeyCollection: SortedObjects] = [:]
   @Indirect private var indexes: Indexes = Indexes()
   private var isFullyIndexed = true
-  /// The API types, including those of the CustomResourceDefinitions in the view.
+  /// The API types, including those of the CustomResourceDefinitions in the cache.
   @Indirect public private(set) var types = APITypes()
-  /// The revision up to which all collections are in sync, as reported by the informers. A view
-  /// that is built from objects is always in sync.
+  /// The revision up to which all collections are in sync, as reported by the informers. A cache
+  /// that is built from a list of objects is always in sync.
   public var syncedRevision: Int64 = .max
   /// The time at which this process last observed a renewal of each node's Lease.
   private var leaseRenewalTimes: [String: WallTime] = [:]
@@ -26,21 +26,21 @@ public struct ClusterView: Sendable {
   /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
   /// other lookup, so a decision that relies on an object being absent must check here too.
   public var unreadable: [StoreKey: StoredObject] = [:]
-  /// The crash context of the process, and the reconciler that is reading the view.
+  /// The crash context of the process, and the reconciler that is reading the cache.
   public var reader: (name: String, crashContext: CrashContext)?
   /// Counts the objects that lookups return or examine, as a measure of a plan's cost.
   public var visitCount: Guarded<Int>?
 
   public init() {}
 
-  /// Creates an empty view. If `isFullyIndexed` is false, only Services and disruption budgets are
+  /// Creates an empty cache. If `isFullyIndexed` is false, only Services and disruption budgets are
   /// parsed on insertion. Other objects are found by label or selector with a scan, and belong to
   /// no `ObjectGroup`.
   public init(isFullyIndexed: Bool) {
     self.isFullyIndexed = isFullyIndexed
   }
 
-  /// Creates a view of exactly these objects, for tests and tools.
+  /// Creates a cache with exactly these objects, for tests and tools.
   public init(_ objects: [StoredObject]) {
     for object in objects { _ = put(object) }
   }
@@ -130,7 +130,7 @@ public struct ClusterView: Sendable {
   }
 
   /// Returns the objects whose owner of this custom kind does not exist, and that the garbage
-  /// collector has not processed yet. Scans every owner in the view.
+  /// collector has not processed yet. Scans the cache's whole index of owner references.
   public func orphans(of kind: Kind) -> [StoredObject] {
     indexes.byOwner.keys.filter { indexes.byUID[$0] == nil }.sorted().flatMap { uid in
       dependents(of: uid).filter { dependent in
@@ -406,7 +406,7 @@ public struct ClusterView: Sendable {
   }
 }
 
-/// The secondary indexes of a view.
+/// The secondary indexes of a `ClusterView`.
 private struct Indexes: Sendable {
   var byUID: [String: StoredObject] = [:]
   var byOwner: [String: SortedObjects] = [:]

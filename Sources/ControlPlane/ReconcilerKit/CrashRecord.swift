@@ -7,7 +7,7 @@ public struct CrashRecord: Equatable, Sendable {
   public let key: WorkKey
   public let revision: Int64
 
-  /// Parses a description that `CrashContext.set(reconciler:key:revision:)` wrote.
+  /// Parses a description that `CrashContext.setCurrentWork(reconciler:key:revision:)` wrote.
   public init?(_ line: String) {
     guard let (name, rest) = line.removingPrefix("reconciler ")?.split(atFirst: " "),
       let (number, tail) = rest.removingPrefix("revision ")?.split(atFirst: " "),

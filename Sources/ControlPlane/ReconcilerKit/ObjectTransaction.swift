@@ -23,7 +23,7 @@ public struct ObjectTransaction: Hashable, Sendable {
     set { notes.warnings = newValue }
   }
 
-  /// These are added to the audit log, even if the write is rejected later.
+  /// Annotations that are added to the audit log, even if the write is rejected later.
   public var auditAnnotations: [String: String] {
     get { notes.auditAnnotations }
     set { notes.auditAnnotations = newValue }

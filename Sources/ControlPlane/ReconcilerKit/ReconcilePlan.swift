@@ -8,7 +8,7 @@ public struct ReconcilePlan: Equatable, Sendable {
   public var order: StepOrder
   /// The delay after which the key is reconciled again. If nil, only a change triggers it.
   public var requeueAfter: Duration?
-  /// The key is reconciled again once all collections of the view are synced to this revision.
+  /// The key is reconciled again once all collections of the cache are synced to this revision.
   /// Needed for decisions that rely on an object being absent, such as the last dependent of an
   /// owner.
   public var awaitedRevision: Int64?

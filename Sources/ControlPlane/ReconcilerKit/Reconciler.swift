@@ -6,8 +6,8 @@ public import Schemas
 /// the writes that bring them closer. It is called again whenever something relevant changes.
 ///
 /// Reconcilers are level-triggered: a key identifies the object to check, not the change that
-/// occurred. They are pure functions of the view and the context, and do no I/O. Any replica may be
-/// stopped after any write and restarted.
+/// occurred. They are pure functions of the cache and the context, and do no I/O. Any replica may
+/// be stopped after any write and restarted.
 public protocol Reconciler: Sendable {
   /// The name used in flags, logs, metrics and leader elections, such as `deployment`.
   var name: String { get }
@@ -30,7 +30,7 @@ public protocol Reconciler: Sendable {
   func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey]
   /// Returns the keys to reconcile while an object cannot be decoded. Empty by default.
   func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
-  /// Builds an optional index of the view. The runtime updates it with every later change to
+  /// Builds an optional index of the cache. The runtime updates it with every later change to
   /// `collections`, and passes it as `PlanContext.index`. Nil by default.
   func makeIndex(of view: ClusterView) -> (any ViewIndex)?
   /// Returns the writes that move `key` toward its desired state, or `.nothing` if it is up to
@@ -81,7 +81,7 @@ extension WorkKey {
   }
 }
 
-/// The inputs of a reconciliation other than the view, such as the time and a random generator.
+/// The inputs of a reconciliation other than the cache, such as the time and a random generator.
 public struct PlanContext: Sendable {
   public let now: WallTime
   /// The source of randomness for the names and uids of new objects.

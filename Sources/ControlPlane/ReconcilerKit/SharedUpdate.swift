@@ -5,7 +5,7 @@ public import Objects
 /// added to a grant. It can be applied to a newer value of the key than it was computed from.
 public struct SharedUpdate: Hashable, Sendable {
   public let key: StoreKey
-  /// The value that was read; empty if the key did not exist.
+  /// The key's value that the update was computed from; empty if the key did not exist.
   public let old: JSONObject
   public let new: JSONObject
 

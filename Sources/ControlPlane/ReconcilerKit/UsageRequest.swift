@@ -3,7 +3,7 @@ public import Base
 public import Objects
 
 /// A request to the metrics API for the resource usage of pods. Usage changes constantly and is not
-/// stored, so it is not in the view: a plan requests it, the runtime fetches it, and the key is
+/// stored, so it is not in the cache: a plan requests it, the runtime fetches it, and the key is
 /// reconciled again.
 public struct UsageRequest: Hashable, Sendable {
   public let namespace: String

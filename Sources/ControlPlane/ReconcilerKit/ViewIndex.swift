@@ -1,6 +1,6 @@
 public import Objects
 
-/// Data that a reconciler derives from the view and updates incrementally, because recomputing it
+/// Data that a reconciler derives from the cache and updates incrementally, because recomputing it
 /// for each plan would be too expensive.
 ///
 /// An index is only an optimization. A plan must be equally correct with a newly built index.

@@ -51,7 +51,7 @@ public struct InformerStatus: Equatable, Sendable {
   /// False while a cold standby does not watch the collection.
   public var isWatched: Bool
   public var hasSynced: Bool
-  /// The revision up to which the view has all changes.
+  /// The revision up to which the cache has all changes.
   public var revision: Int64
   /// The time of the last message from the store for this collection.
   public var lastMessageTime: Instant?

@@ -32,7 +32,7 @@ extension ControlComponent {
   enum Limits {
     static let operationsMax = 128
     static let requestBytesMax = 1_572_864
-    /// Limits the plans per step, so that lease renewals and responses are not delayed.
+    /// Limits the plans per call of `step`, so that lease renewals and responses are not delayed.
     static let plansPerStepMax = 64
     /// The number of writes that count as one additional plan toward `plansPerStepMax`. Rejected
     /// writes take time, but do not count toward `commitsMax`.
@@ -173,7 +173,7 @@ extension ControlComponent {
     run.recordStepFailure(with: rejection)
   }
 
-  /// Lets the reconciler report a rejected step. Returns false if there is nothing to write.
+  /// Lets the reconciler report a rejected write. Returns false if there is nothing to write.
   private mutating func reportRejection(_ index: Int, _ key: WorkKey) -> Bool {
     guard var run = runners[index][run: key], let rejection = run.nextUnreportedRejection() else {
       return false

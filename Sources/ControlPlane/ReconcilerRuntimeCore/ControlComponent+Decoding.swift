@@ -6,14 +6,14 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Decodes changes into the view, and handles values that cannot be decoded.
+/// Decodes changes into the cache, and handles values that cannot be decoded.
 extension ControlComponent {
   /// Kinds with many objects, of which reconcilers mostly read only the metadata.
   private static let kindsAsText: Set<Kind> = [
     .configMap, .customResourceDefinition, .event, .secret,
   ]
 
-  /// Applies a change to the view. Returns the readable object before and after it.
+  /// Applies a change to the cache. Returns the readable object before and after it.
   mutating func updateView(
     _ change: Informer.Change, at key: StoreKey
   ) -> (old: StoredObject?, new: StoredObject?) {
@@ -81,7 +81,7 @@ extension ControlComponent {
     return nil
   }
 
-  /// Rejects a step whose outcome depends on the content of an unreadable key.
+  /// Rejects a planned write whose outcome depends on the content of an unreadable key.
   func checkKeysAreReadable(_ step: Step, _ transaction: ObjectTransaction) throws(Rejection) {
     guard !view.unreadable.isEmpty, !transaction.writes.isEmpty else { return }
     var needed = transaction.compares.compactMap { compare -> StoredObject? in

@@ -1,7 +1,7 @@
 import ReconcilerKit
 import Registry
 
-/// Identifies a step that was sent to an API server for admission.
+/// Identifies a planned write that was sent to an API server for admission.
 public struct DelegationTicket: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
@@ -40,7 +40,7 @@ extension ControlComponent {
     case .rejected(let rejection): recordRejection(rejection, in: &run, of: index)
     }
     runners[index][run: key] = run
-    // At the end of this component step, `runPlans` sends the remaining steps or finishes the plan.
+    // Before `step` returns, `runPlans` sends the remaining steps or finishes the plan.
     if !runners[index].unsent.contains(key) { runners[index].unsent.append(key) }
   }
 }

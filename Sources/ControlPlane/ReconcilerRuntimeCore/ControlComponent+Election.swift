@@ -107,7 +107,7 @@ extension ControlComponent {
     for index in runners.indices { evaluateElection(index) }
   }
 
-  /// Compares this process's election key with the candidates in the view. Once the informer has
+  /// Compares this process's election key with the candidates in the cache. Once the informer has
   /// reached the key's create revision, it has seen all older candidates.
   private mutating func evaluateElection(_ index: Int) {
     guard let candidates = informerOfCollection[.candidates], let lease = session.id,

@@ -7,8 +7,9 @@ import Schemas
 
 /// Adds and removes informers for the API groups of custom resources.
 ///
-/// A group's informer is added in the step that delivers its first CRD. It stays at revision 0
-/// until it has listed, and so does `view.reached`, so no reconciler mistakes the group for empty.
+/// A group's informer is added by the same call of `step` that delivers its first CRD. It stays at
+/// revision 0 until it has listed, and so does `syncedRevision`, so no reconciler mistakes the
+/// group for empty.
 extension ControlComponent {
   /// Adds or removes a group's informer after a CRD was added, changed or deleted.
   mutating func updateGroupInformer(ofDefinition name: String) {

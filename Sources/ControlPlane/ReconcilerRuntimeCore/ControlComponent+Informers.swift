@@ -54,7 +54,7 @@ extension ControlComponent {
   mutating func handleListResult(_ index: Int, _ result: StoreResult) {
     let next = informers[index].handle(result, now: now.instant, random: &random)
     // No reconciler runs before the first list is complete, so each page is decoded on arrival.
-    // Decoding a large cluster in one step would take longer than the lease TTL.
+    // Decoding a large cluster in one event loop iteration would take longer than the lease TTL.
     if case .list = next, case .range(let page) = result, !informers[index].isListed,
       !collections[index].isGroup, collections[index] != .objects(.customResourceDefinition)
     {
@@ -63,7 +63,7 @@ extension ControlComponent {
     performInformerAction(index, next)
   }
 
-  /// Performs an informer's next action: sends its request, or applies its changes to the view.
+  /// Performs an informer's next action: sends its request, or applies its changes to the cache.
   mutating func performInformerAction(_ index: Int, _ next: Informer.Action?) {
     switch next {
     case .list(let request): sendStoreCall(.range(request), for: .list(index))

@@ -9,8 +9,8 @@ public import Registry
 /// The state machine of a control plane component, without I/O: the informers, work queues, leader
 /// elections and fenced commits of its reconcilers.
 ///
-///     watch events --> informers --> view --> keys --> queue --> reconcile --> steps --> commits
-///     responses    --> election, catch-up, commits -----------------^
+///     watch events --> informers --> cache --> keys --> queue --> reconcile --> steps --> commits
+///     responses    --> election, catch-up, commits ------------------^
 ///
 /// `ReconcilerRuntime` runs it with real connections, and the simulator with simulated ones.
 public struct ControlComponent: Core, Sendable {
@@ -110,7 +110,7 @@ public struct ControlComponent: Core, Sendable {
   var bufferedEvents = StandbyEventBuffer()
   /// When a write of this process last conflicted with another one while it was a standby.
   var lastStandbyConflict: Instant?
-  /// The subtrees that the view's objects share.
+  /// The subtrees that the cache's objects share.
   var subtrees = SharedSubtrees.forAPIObjects
   /// The collections that reconcilers or admission read, parallel to `informers`. Those of custom
   /// groups come last, and change with the CRDs.
@@ -211,7 +211,7 @@ public struct ControlComponent: Core, Sendable {
     case (.running, .admitted(let ticket, let outcome)): handleAdmissionResult(ticket, outcome)
     case (.running, .stop): stop()
     case (.notStarted, .stop), (.stopping, .stop): finishStop()
-    // The end of the step schedules the next wakeup, if one is needed.
+    // Before it returns, `step` schedules the next wakeup, if one is needed.
     case (.running, .tick): wakeAt = nil
     case (_, .tick), (_, .start), (_, .usage), (_, .externalCallFinished), (_, .admitted),
       (.notStarted, .store), (.stopping, .store), (.stopped, .store), (.stopped, .stop):
@@ -324,7 +324,7 @@ public struct ControlComponent: Core, Sendable {
     for index in runners.indices {
       if let at = runners[index].election?.nextDeadline { due.append(at) }
       if let at = runners[index].queue.nextDue { due.append(at) }
-      // Wake up immediately if this step left keys in the queue.
+      // Wake up immediately if keys are left in the queue.
       if runners[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
     }
     if runners.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }

@@ -73,7 +73,7 @@ extension ControlComponent {
     return true
   }
 
-  /// Returns the view without the objects that are quarantined for a reconciler.
+  /// Returns the cache without the objects that are quarantined for a reconciler.
   mutating func viewWithoutQuarantined(for index: Int) -> ClusterView {
     var rest = view
     runners[index].withheldKeys = []

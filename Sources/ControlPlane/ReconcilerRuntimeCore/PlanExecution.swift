@@ -41,7 +41,7 @@ struct PlanExecution: Sendable {
     }
   }
 
-  /// Records a failure that only affects one step. A sequential plan stops.
+  /// Records a failure that only affects one step of the plan. A sequential plan stops.
   mutating func recordStepFailure() {
     hasFailed = true
     if order == .sequential { steps = [] }

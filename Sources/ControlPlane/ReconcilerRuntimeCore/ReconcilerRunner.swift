@@ -26,7 +26,7 @@ struct ReconcilerRunner: Sendable {
   /// The keys whose plans have unsent steps, in planning order.
   var unsent: [WorkKey] = []
   var keyStates: [WorkKey: WorkKeyState] = [:]
-  /// The reconciler's own index of the view, while it is active.
+  /// The reconciler's own index of the cache, while it is active.
   var viewIndex: (any ViewIndex)?
   /// Quarantined objects that have not been passed to the reconciler or its index.
   var withheldKeys: Set<StoreKey> = []
@@ -60,8 +60,8 @@ struct ReconcilerRunner: Sendable {
     queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
   }
 
-  // The next two methods are called for every reconciler in each step. They mutate the runner in
-  // place, because access from outside would copy the whole value.
+  // The next two methods are called for every reconciler in each event loop iteration. They mutate
+  // the runner in place, because access from outside would copy the whole value.
 
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
     mayPlan(commitsMax: commitsMax) ? queue.dequeue() : nil

@@ -27,7 +27,7 @@ public struct WritePipeline: Sendable {
     let roundTrip: Int
   }
 
-  /// Consecutive updates of one key that the view does not have yet.
+  /// Consecutive updates of one key that the cache does not have yet.
   private struct UpdateChain: Sendable {
     let id: UInt64
     var json = JSONObject()

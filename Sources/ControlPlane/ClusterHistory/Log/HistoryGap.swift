@@ -12,10 +12,10 @@ struct HistoryGap: Hashable, Sendable {
   }
 
   var cause: Cause
-  /// The last revision before the gap; 0 if the history begins with it.
+  /// The last revision before the gap; 0 if the history begins with the gap.
   var after: Int64
   var through: Int64
-  /// The changes were made between these times.
+  /// The missing changes were made between `start` and `end`.
   var start: WallTime
   var end: WallTime
 

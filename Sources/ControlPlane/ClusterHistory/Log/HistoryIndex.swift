@@ -3,12 +3,14 @@ import EtcdAPI
 
 /// The metadata of all records, in memory: in revision order, and linked for each object.
 struct HistoryIndex {
+  /// The position of a record in the segment files.
   struct Location {
     var segment: UInt32
     var offset: UInt32
     let length: UInt32
   }
 
+  /// The metadata of one recorded version of an object.
   struct Entry {
     let revision: Int64
     let time: WallTime

@@ -4,7 +4,7 @@ import Objects
 
 /// Decides which objects are recorded, and which of their fields count as declared.
 enum DeclaredContent {
-  /// The kinds that only describe what is running.
+  /// The kinds that are not recorded, because they only describe what is running.
   static let unrecordedPlurals: Set<Bytes> = [
     "controllerrevisions", "csinodes", "csistoragecapacities", "events", "ipaddresses", "leases",
     "resourceslices", "volumeattachments",
@@ -13,8 +13,8 @@ enum DeclaredContent {
   static let pods: Bytes = "pods"
   private static let jobs: Bytes = "jobs"
 
-  /// Objects of these kinds are not recorded if they contain the marker text, which shows that a
-  /// controller manages them. It cannot occur inside a JSON string, where its quotes would be
+  /// Objects of these kinds are not recorded if they contain the given text, which shows that a
+  /// controller manages them. The text cannot occur inside a JSON string, where its quotes would be
   /// escaped.
   private static let managedMarks: [Bytes: Bytes] = [
     pods: #""controller":true"#, "endpointslices": #""controller":true"#,
@@ -39,7 +39,7 @@ enum DeclaredContent {
     managedMarks[collection].map(value.contains) ?? false
   }
 
-  /// The object is empty if the value is not a JSON object.
+  /// Parses a stored value. Returns an empty object if the value is not a JSON object.
   static func object(in value: Bytes) -> JSONObject {
     (try? JSONValue(parsing: value).object) ?? JSONObject()
   }

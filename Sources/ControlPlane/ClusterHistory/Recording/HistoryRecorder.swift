@@ -19,7 +19,7 @@ public struct HistoryRecorder {
     case request(RequestID, HistoryRequest)
     /// The response to `fetch`; nil if it failed.
     case fetched(Bytes?)
-    /// The shell has dropped watch events, because too many were waiting.
+    /// The caller has dropped watch events, because too many were waiting.
     case overflowed
   }
 

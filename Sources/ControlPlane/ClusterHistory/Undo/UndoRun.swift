@@ -67,7 +67,7 @@ public struct UndoRun: Sendable {
     }
   }
 
-  /// The first event is the approved plan.
+  /// Returns the client's next action. The first event must be the approved plan.
   public mutating func handle(_ event: Event, now: Instant) -> Effect {
     switch (event, queue.popFirst()) {
     case (.planned(let next), _):

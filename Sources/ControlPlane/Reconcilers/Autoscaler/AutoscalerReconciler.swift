@@ -7,7 +7,7 @@ public import ReconcilerKit
 ///
 ///     sync period elapsed, or spec changed --> request usage --> decide and write --> wait
 ///
-/// Usage is not in the view, so this reconciler runs periodically. Changes to pods and targets are
+/// Usage is not in the cache, so this reconciler runs periodically. Changes to pods and targets are
 /// handled in the next period.
 public struct AutoscalerReconciler: Reconciler {
   public let name = "horizontal-pod-autoscaler"
@@ -60,7 +60,7 @@ public struct AutoscalerReconciler: Reconciler {
     do {
       target = try ScaleTarget(of: autoscaler, in: view)
     } catch {
-      // A target that was created just before its autoscaler may not be in the view yet.
+      // A target that was created just before its autoscaler may not be in the cache yet.
       if view.syncedRevision < autoscaler.modRevision {
         return .waiting(for: autoscaler.modRevision)
       }

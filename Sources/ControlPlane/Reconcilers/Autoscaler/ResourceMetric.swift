@@ -13,7 +13,7 @@ struct AutoscalerFailure: Error, Equatable {
 /// wide so that sums cannot overflow.
 struct ResourceMetric {
   let resource: String
-  /// Nil if all containers of a pod count.
+  /// The container whose usage is measured, or nil for all containers of a pod.
   let container: String?
   let target: Target
 

@@ -40,12 +40,12 @@ struct ScalingHistory: Sendable {
     -> ClosedRange<Int64>
   {
     guard spec.hasBehavior else { return 0...max(2 * current, 4) }
-    func past(_ period: Duration) -> Int64 {
+    func replicasAgo(_ period: Duration) -> Int64 {
       let change = changes.filter { $0.time.isWithin(period, before: now) }.map(\.by).reduce(0, +)
       return Int64(Int32(clamping: max(0, current - change)))
     }
-    let fewer = spec.down.allowedReplicaChange(.down, from: current, replicasAgo: past)
-    let more = spec.up.allowedReplicaChange(.up, from: current, replicasAgo: past)
+    let fewer = spec.down.allowedReplicaChange(.down, from: current, replicasAgo: replicasAgo)
+    let more = spec.up.allowedReplicaChange(.up, from: current, replicasAgo: replicasAgo)
     return (current - fewer)...(current + more)
   }
 }

@@ -57,7 +57,7 @@ public struct NodeCertificateApprover: Reconciler {
     let approved = SigningRequest.Decision.approved.addingCondition(
       to: stored, reason: "AutoApproved",
       message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
-    // The view may still contain a permission that has been revoked.
+    // The cache may still contain a permission that has been revoked.
     let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
     return .writing(.updateSubresource(from: stored, to: approved, .approval), guards: guards)
   }

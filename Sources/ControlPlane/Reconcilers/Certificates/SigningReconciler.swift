@@ -38,7 +38,7 @@ public struct SigningReconciler: Reconciler {
     guard request.isPending, Self.isApproved(request, context), let signer = request.signer,
       let sign = signers.sign[signer]
     else { return .nothing }
-    // The view must contain every node that existed at the time of the approval.
+    // The cache must contain every node that existed at the time of the approval.
     guard view.syncedRevision >= stored.modRevision else {
       return .waiting(for: stored.modRevision)
     }

@@ -24,11 +24,11 @@ protocol RevisionedSetController: WorkloadController {
   func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
 }
 
-/// The decision of a `RevisionedSetController` for one set.
+/// The writes and status that a controller plans for one StatefulSet or DaemonSet.
 struct WorkloadSetDecision {
-  /// The steps, which are independent of each other.
+  /// The transactions to commit, which are independent of each other.
   var steps: [Step] = []
-  /// The set's `status` before these steps.
+  /// The `status` of the StatefulSet or DaemonSet before `steps` are committed.
   var status = JSONObject()
   /// The delays after which the decision may change without any change to the cluster.
   var requeueDelays: [Duration] = []
@@ -52,7 +52,7 @@ extension RevisionedSetController {
     guard let (selector, revisions, pods) = claimRevisionsAndPods(by: owner, in: view) else {
       return .nothing
     }
-    // A stale view would miss the pods that a previous set orphaned, and create duplicates.
+    // A stale cache would miss the pods that a previous set orphaned, and create duplicates.
     guard view.syncedRevision >= owner.createRevision else {
       return .waiting(for: owner.createRevision)
     }

@@ -164,7 +164,7 @@ extension DeploymentRollout {
   /// The maximum number of pod guards in a transaction. With more unready pods, none are guarded.
   private static let guardsMax = 40
 
-  /// Returns guards that the set's unready pods are still unready, because the view may be stale.
+  /// Returns guards that the set's unready pods are still unready, because the cache may be stale.
   private func unreadyPodGuards(of set: OwnedReplicaSet) -> [Guard] {
     let unready = view.controlledObjects(.pod, by: set.object).filter {
       $0.isActivePod && $0.pod?.isReady == false

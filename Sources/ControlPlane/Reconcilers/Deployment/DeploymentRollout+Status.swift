@@ -95,7 +95,7 @@ extension DeploymentRollout {
   enum StatusScope {
     /// Only the replica counts and the Available condition, while no rollout is in progress.
     case counts
-    /// Also the progress of the rollout.
+    /// The replica counts, the Available condition and the progress of the rollout.
     case rollout
     /// Another controller reports the progress and enforces the deadline.
     case replicaOverride

@@ -48,12 +48,12 @@ struct DeploymentRollout {
   /// controller has not observed the current spec, and may still create pods for an earlier size.
   ///
   /// An up-to-date status counts every pod created before it, and `ReplicaSetReconciler` creates
-  /// later pods only up to the current size. The pods in the view are less reliable, because they
+  /// later pods only up to the current size. The pods in the cache are less reliable, because they
   /// may be older than the status.
   private func podCountUpperBound(_ set: OwnedReplicaSet) -> Int64? {
     let counted = max(set.replicas, set.status.replicas)
     if set.isBeingDeleted {
-      // No more pods are created for a ReplicaSet that is being deleted, so a synced view contains
+      // No more pods are created for a ReplicaSet that is being deleted, so a synced cache contains
       // all of its pods.
       guard view.syncedRevision >= set.object.modRevision else { return counted }
       let pods = view.controlledObjects(.pod, by: set.object)
@@ -62,8 +62,8 @@ struct DeploymentRollout {
     return set.isObserved ? counted : nil
   }
 
-  /// The revision that the view must reach to contain all pods of the sets being deleted, or nil if
-  /// it has reached it.
+  /// The revision that the cache must reach to contain all pods of the sets being deleted, or nil
+  /// if it has reached it.
   var awaitedRevision: Int64? {
     let revision = sets.filter(\.isBeingDeleted).map(\.object.modRevision).max() ?? 0
     return revision > view.syncedRevision ? revision : nil
@@ -93,7 +93,7 @@ struct DeploymentRollout {
     return Int64(count)
   }
 
-  /// Returns conservative bounds for a set's pods from its status and the view, because either may
+  /// Returns conservative bounds for a set's pods from its status and the cache, because either may
   /// be stale. Nothing is certain until its controller has observed the spec: the set may have been
   /// scaled down and up again.
   func podCountBounds(_ set: OwnedReplicaSet) -> PodCountBounds {

@@ -7,7 +7,7 @@ public import ReconcilerKit
 /// (`NodeReadGrants`).
 ///
 /// It has no leader, so that a failover never delays a pod's start. Each write compares the pod, or
-/// its absence, so all replicas may run concurrently and on stale views.
+/// its absence, so all replicas may run concurrently and on stale caches.
 public struct PodDispatcher: Reconciler {
   public let name = "dispatcher"
   public let electsLeader = false
@@ -136,7 +136,7 @@ public struct PodDispatcher: Reconciler {
   }
 
   /// Returns guards that the pod is still deleted, or replaced by another with the same name,
-  /// because the view may be stale.
+  /// because the cache may be stale.
   private static func podAbsenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
     let meta = existing.meta
     guard !meta.namespace.isEmpty, !meta.name.isEmpty else { return [] }

@@ -13,7 +13,7 @@ struct BudgetPodCounts {
 
   struct UnknownScaleError: Error {
     let message: String
-    /// A view that has not reached this revision may not have received the controller yet.
+    /// A cache that has not reached this revision may not have received the controller yet.
     let revision: Int64
   }
 

@@ -67,8 +67,8 @@ public struct DisruptionReconciler: Reconciler {
       let stored = view[key]
     else { return .nothing }
     var budget = DisruptionBudget(stored)
-    // Wait until the view has caught up. Pod states from before an eviction would give back the
-    // allowed disruption that the eviction consumed, and a view from before the budget's creation
+    // Wait until the cache has caught up. Pod states from before an eviction would give back the
+    // allowed disruption that the eviction consumed, and a cache from before the budget's creation
     // might contain no pods.
     let wasChangedByOthers =
       budget.status.disruptedPods?.isEmpty == false

@@ -29,7 +29,7 @@ struct EndpointSlicePacker {
   let slices: [StoredObject]
   let desired: [EndpointPorts: [Endpoint]]
 
-  private struct SliceDraft {
+  private struct SliceUpdate {
     let old: StoredObject
     var endpoints: [Endpoint]
     /// Whether the endpoints change, not only the metadata.
@@ -48,16 +48,16 @@ struct EndpointSlicePacker {
     var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
     var needsPlaceholder = desired.isEmpty
     for ports in sets {
-      var drafts = self.makeDrafts(groups[ports] ?? [], desired[ports] ?? [])
-      let added = addMissingEndpoints(&drafts, with: desired[ports] ?? [])
-      for draft in drafts {
-        let isPlaceholder = needsPlaceholder && draft.endpoints.isEmpty
-        if draft.endpoints.isEmpty, !isPlaceholder {
-          emptied.append(draft.old)
+      var updates = self.makeUpdates(groups[ports] ?? [], desired[ports] ?? [])
+      let added = addMissingEndpoints(&updates, with: desired[ports] ?? [])
+      for update in updates {
+        let isPlaceholder = needsPlaceholder && update.endpoints.isEmpty
+        if update.endpoints.isEmpty, !isPlaceholder {
+          emptied.append(update.old)
           continue
         }
         needsPlaceholder = false
-        if let step = updateStep(draft) { steps.append(step) }
+        if let step = updateStep(update) { steps.append(step) }
       }
       unplaced += added.map { ($0, ports) }
       if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
@@ -82,24 +82,25 @@ struct EndpointSlicePacker {
   }
 
   /// Returns each slice with only its still desired endpoints, in their updated form.
-  private func makeDrafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceDraft] {
+  private func makeUpdates(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceUpdate] {
     var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
       let current = DiscoveryV1.EndpointSlice(slice).endpoints
       let retained = current.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
-      return SliceDraft(old: slice, endpoints: retained, isChanged: retained != current)
+      return SliceUpdate(old: slice, endpoints: retained, isChanged: retained != current)
     }
   }
 
-  /// Adds the missing endpoints to the drafts, and returns the groups that need new slices.
-  private func addMissingEndpoints(_ drafts: inout [SliceDraft], with desired: [Endpoint])
+  /// Adds the missing endpoints to the existing slices, and returns the groups that need new
+  /// slices.
+  private func addMissingEndpoints(_ updates: inout [SliceUpdate], with desired: [Endpoint])
     -> [[Endpoint]]
   {
-    let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
+    let placed = Set(updates.flatMap { $0.endpoints.map(Self.identity) })
     var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
-    for index in drafts.indices where drafts[index].isChanged && !rest.isEmpty {
-      let capacity = max(Self.endpointsMax - drafts[index].endpoints.count, 0)
-      drafts[index].endpoints += rest.prefix(capacity)
+    for index in updates.indices where updates[index].isChanged && !rest.isEmpty {
+      let capacity = max(Self.endpointsMax - updates[index].endpoints.count, 0)
+      updates[index].endpoints += rest.prefix(capacity)
       rest = rest.dropFirst(capacity)
     }
     var added: [[Endpoint]] = []
@@ -109,12 +110,12 @@ struct EndpointSlicePacker {
     }
     guard !rest.isEmpty else { return added }
     // Use the fullest slice that fits all remaining endpoints, to keep the number of slices low.
-    let fitting = drafts.indices.filter {
-      drafts[$0].endpoints.count + rest.count <= Self.endpointsMax
+    let fitting = updates.indices.filter {
+      updates[$0].endpoints.count + rest.count <= Self.endpointsMax
     }
-    if let index = fitting.max(by: { drafts[$0].endpoints.count < drafts[$1].endpoints.count }) {
-      drafts[index].endpoints += rest
-      drafts[index].isChanged = true
+    if let index = fitting.max(by: { updates[$0].endpoints.count < updates[$1].endpoints.count }) {
+      updates[index].endpoints += rest
+      updates[index].isChanged = true
     } else {
       added.append(Array(rest))
     }
@@ -123,12 +124,12 @@ struct EndpointSlicePacker {
 
   // MARK: - Writes
 
-  private func updateStep(_ draft: SliceDraft) -> Step? {
-    var slice = DiscoveryV1.EndpointSlice(draft.old)
-    if draft.isChanged { slice.endpoints = draft.endpoints }
+  private func updateStep(_ update: SliceUpdate) -> Step? {
+    var slice = DiscoveryV1.EndpointSlice(update.old)
+    if update.isChanged { slice.endpoints = update.endpoints }
     let json = addingMetadata(slice)
-    guard !draft.old.isEquivalent(to: json) else { return nil }
-    return Step([.update(from: draft.old, to: json)], guards: [.exists(owner.object)])
+    guard !update.old.isEquivalent(to: json) else { return nil }
+    return Step([.update(from: update.old, to: json)], guards: [.exists(owner.object)])
   }
 
   private func replaceEndpointsStep(

@@ -37,7 +37,7 @@ extension ChangeForecast {
     problems = forbidden + problems
   }
 
-  /// Removes the results for objects that are not visible, and the factors that are not predicted.
+  /// Removes the results for objects that fail `isVisible`, and clears `unknowns`.
   public mutating func restrictResults(to isVisible: (ObjectKey) -> Bool) {
     removeUnreadableResults { isVisible($1) }
     unknowns = [:]

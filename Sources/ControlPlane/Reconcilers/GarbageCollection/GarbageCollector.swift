@@ -11,7 +11,7 @@ import Schemas
 /// - Orphan (`orphan`): an owner remains until no dependent refers to it.
 ///
 /// An owner counts as deleted if no object has its kind and uid. Each deletion of a dependent
-/// compares in the store that the owner's key is empty or holds another object, so a stale view
+/// compares in the store that the owner's key is empty or holds another object, so a stale cache
 /// deletes nothing. Planning starts only after all collections are listed. Owners of unknown kinds
 /// are never treated as deleted.
 public struct GarbageCollector: Reconciler {
@@ -131,8 +131,8 @@ public struct GarbageCollector: Reconciler {
     return isBlocked ? .nothing : planFinalizerRemoval(foregroundFinalizer, from: owner, in: view)
   }
 
-  /// Removes a finalizer once the view has reached the owner's deletion. Before that, a recently
-  /// created dependent may be missing from the view.
+  /// Removes a finalizer once the cache has reached the owner's deletion. Before that, a recently
+  /// created dependent may be missing from the cache.
   private static func planFinalizerRemoval(
     _ finalizer: String, from owner: StoredObject, in view: ClusterView
   ) -> ReconcilePlan {

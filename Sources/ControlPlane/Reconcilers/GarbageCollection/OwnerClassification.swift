@@ -51,7 +51,8 @@ struct OwnerClassification {
 
   var plan: ReconcilePlan {
     if dangling.isEmpty && waiting.isEmpty { return .nothing }
-    // Only as many as one transaction can verify. Later plans handle the rest.
+    // Take only as many owner references as one transaction can verify. Later plans handle the
+    // rest.
     let verified = dangling.prefix(GarbageCollector.deletedOwnersMax)
     if !live.isEmpty || verified.count < dangling.count {
       let removedUIDs = verified.map(\.reference.uid) + (live.isEmpty ? [] : waiting.map(\.uid))

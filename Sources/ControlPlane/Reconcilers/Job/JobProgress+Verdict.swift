@@ -13,7 +13,8 @@ extension JobProgress {
     let message: String
   }
 
-  /// The verdict in the stored interim condition. It is final, regardless of later pod changes.
+  /// The Job's result according to its stored FailureTarget or SuccessCriteriaMet condition. The
+  /// result is final, regardless of later pod changes.
   var storedVerdict: FinalResult? {
     JobCompletion.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
       let condition = conditions[result.interimCondition]

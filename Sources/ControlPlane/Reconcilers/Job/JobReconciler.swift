@@ -70,8 +70,8 @@ public struct JobReconciler: WorkloadController {
       controlled: progress.pods.map(\.object), where: \.isActivePod)
     let changes = claimed.steps.isEmpty ? progress.addFinalizerSteps() : claimed.steps
     guard changes.isEmpty else { return .limitedToBurst(of: changes) }
-    // The status must record the reason before any pod is stopped for a verdict or loses its
-    // finalizer.
+    // The status must record the reason before any pod of a failed or succeeded Job is stopped or
+    // loses its finalizer.
     if progress.verdict != nil && progress.storedVerdict == nil
       || progress.hasNewlyListedPods && progress.countedPods.isEmpty
     {

@@ -40,7 +40,7 @@ enum JobTrackingFinalizer {
     return Kind.storedKind(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }
 
-  /// Removes the finalizer from an orphan. The step compares the Job's key, because the view may
+  /// Removes the finalizer from an orphan. The step compares the Job's key, because the cache may
   /// not have the Job yet.
   static func removeFinalizerStep(orphan pod: StoredObject, in view: ClusterView) -> Step {
     var guards: [Guard] = []

@@ -13,7 +13,7 @@ enum AddressAnnouncerPlanner {
     }
     let owner = ObjectKey(balanced: record.service)
     guard let service = LoadBalancerService(view[owner]), service.addresses.contains(address) else {
-      // Guard on the Service, because the view may have received the record before the Service
+      // Guard on the Service, because the cache may have received the record before the Service
       // status that was written with it.
       return .writing(.remove(stored), guards: [.unchangedOrAbsent(owner, in: view)])
     }

@@ -27,7 +27,7 @@ struct CloudBalancerPlanner {
   private static let retries = Backoff(first: .seconds(1), longest: .seconds(300))
 
   private enum SavedState {
-    /// This leader has recorded the call in the store.
+    /// This leader has recorded the cloud provider call in the store.
     case calling(CloudProviderCall)
     case pausing(until: WallTime)
   }
@@ -64,7 +64,7 @@ struct CloudBalancerPlanner {
     if let object, service != nil, !object.meta.finalizers.contains(Self.finalizer) {
       return .writing(.addingFinalizer(object, named: Self.finalizer))
     }
-    // A Service must not be treated as deleted just because the view does not have it yet.
+    // A Service must not be treated as deleted just because the cache does not have it yet.
     if let written = view[key]?.modRevision, view.syncedRevision < written {
       return .waiting(for: written)
     }

@@ -7,10 +7,10 @@ public import ReconcilerKit
 /// Assigns external addresses to Services of type LoadBalancer. Each kind of key has its own
 /// planner:
 ///
-///     a Service                        PoolAddressAssignment  assigns addresses from the pool
-///                                      NodeAddressAssignment  or those of the nodes
-///     /network/balancers/<address>     Announcers       selects nodes, and releases the address
-///     /allocations/balancer/<uid>      CloudBalancerPlanner   runs the provider
+///     a Service                    PoolAddressAssignment    assigns addresses from the pool
+///                                  NodeAddressAssignment    or those of the nodes
+///     /network/balancers/<address> AddressAnnouncerPlanner  selects nodes, releases the address
+///     /allocations/balancer/<uid>  CloudBalancerPlanner     runs the provider
 public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
   public let collections: [KeyCollection] = [

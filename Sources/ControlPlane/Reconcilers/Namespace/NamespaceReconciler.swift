@@ -9,7 +9,7 @@ import Schemas
 ///     terminating --> pods deleted --> other objects deleted --> finalizer removed
 ///
 /// No object is missed: every create compares its namespace's key, so it fails once the namespace
-/// is terminating. A namespace only counts as empty in a view that has reached that revision.
+/// is terminating. A namespace only counts as empty in a cache that has reached that revision.
 public struct NamespaceReconciler: Reconciler {
   public let name = "namespace"
   public let collections: [KeyCollection]

@@ -20,7 +20,7 @@ struct PodFailureEvents {
   /// passes through both.
   private static let reportedByNode: Set<String> = ["ErrImagePull", "ImagePullBackOff"]
 
-  /// Only this many containers in each list get Events.
+  /// The maximum number of containers in each container list of a pod that get Events.
   private static let containersMax = 32
 
   /// The status to write next, and its event.

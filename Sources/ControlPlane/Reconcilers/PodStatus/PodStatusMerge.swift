@@ -17,7 +17,7 @@ struct PodStatusMerge {
     ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget"]
     + transientConditions
 
-  /// These are removed when the node no longer reports them.
+  /// The pod conditions that are removed when the node no longer reports them.
   private static let transientConditions = ["PodResizePending", "PodResizeInProgress"]
 
   /// The merged status, or nil if the report must be ignored because the pod is in a terminal

@@ -7,7 +7,7 @@ public import ReconcilerKit
 /// has stopped it.
 ///
 /// It has no leader: each write compares the pod, the report and the node's heartbeat, so all
-/// replicas may run concurrently and on stale views.
+/// replicas may run concurrently and on stale caches.
 public struct PodStatusReconciler: Reconciler {
   public let name = "pod-status"
   public let fieldManager = "kubelet"

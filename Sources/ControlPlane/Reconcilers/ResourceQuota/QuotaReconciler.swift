@@ -9,8 +9,8 @@ public import ReconcilerKit
 ///
 /// New objects are charged in the Txn that creates them. This reconciler releases the usage of
 /// deleted and terminated objects, and a new limit takes effect once existing usage is counted. It
-/// writes only if the view has reached the quota's revision, and any later charge changes the quota
-/// and fails the compare.
+/// writes only if the cache has reached the quota's revision, and any later charge changes the
+/// quota and fails the compare.
 public struct QuotaReconciler: Reconciler {
   public let name = "resourcequota"
   public let collections: [KeyCollection]

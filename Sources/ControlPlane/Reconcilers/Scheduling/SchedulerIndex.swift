@@ -154,7 +154,7 @@ struct SchedulerIndex: ViewIndex {
     }
   }
 
-  /// Returns the revision that the view must reach, because each collection has its own watch. A
+  /// Returns the revision that the cache must reach, because each collection has its own watch. A
   /// pod needs the claims, volumes and classes created before it, and preemption needs the budgets
   /// created before its nomination.
   private static func revisionAwaited(for pod: StoredObject) -> Int64? {

@@ -33,7 +33,7 @@ struct SchedulingRound {
     case node(Int, guards: [Guard])
     /// The pod is scheduled again after these writes to its claims.
     case awaitsClaims([Step])
-    /// The verdict is nil if the pod is already nominated for that node.
+    /// The `UnschedulableVerdict` is nil if the pod is already nominated for that node.
     case preempting(Preemption.NodeAndVictims, UnschedulableVerdict?)
     case unschedulable(UnschedulableVerdict)
   }

@@ -37,7 +37,7 @@ struct UnschedulableVerdict: Equatable {
     json = JSONValue.object(Self.reasonsByNodeJSON(results.sorted { $0.node < $1.node })).text()
   }
 
-  /// Creates a verdict for a reason that applies to all nodes.
+  /// Creates the result for a reason that applies to all nodes.
   init(_ reason: String, by plugin: String, nodes: Int) {
     message = "0/\(nodes) nodes are available: \(reason)."
     json = (["all": .string("\(plugin): \(reason)")] as JSONValue).text()

@@ -1,6 +1,6 @@
 import Objects
 
-/// The kinds that only the reconcilers in this directory need.
+/// The kinds that only the reconcilers of the API server's own objects need.
 extension Kind {
   static let apiService = builtIn(name: "apiservices")
   static let flowSchema = builtIn(name: "flowschemas")

@@ -67,8 +67,8 @@ public struct StorageProtection: Reconciler {
     }
   }
 
-  /// Removes a finalizer once the view has reached the object's deletion. Before that, a user of
-  /// the object may be missing from the view.
+  /// Removes a finalizer once the cache has reached the object's deletion. Before that, a user of
+  /// the object may be missing from the cache.
   static func planFinalizerRemoval(
     _ object: StoredObject, named finalizer: String, in view: ClusterView
   ) -> ReconcilePlan {

@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 extension Explainer {
-  /// Explains whether a NetworkPolicy has any effect. The view must contain its record for nodes.
+  /// Explains whether a NetworkPolicy has any effect. `view` must contain its record for nodes.
   func explain(policy object: StoredObject) -> Explanation {
     let (namespace, name) = (object.meta.namespace, object.meta.name)
     guard let record = view[.policy(.policy(namespace: namespace, name: name))] else {

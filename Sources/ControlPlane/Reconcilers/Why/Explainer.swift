@@ -15,14 +15,14 @@ public struct Explainer {
   /// The names of the reconcilers that are running in some process.
   private let elected: Set<String>
   let scheduling: SchedulerConfiguration
-  /// Whether the view lacks objects that the user may not read; see `ExplanationInputs`. Missing
+  /// Whether `view` lacks objects that the user may not read; see `ExplanationInputs`. Missing
   /// nodes or volumes then prove nothing, and the reconcilers' own reports are used instead.
   let isPartial: Bool
 
   /// The clock skew above which a clock is considered wrong.
   private static let skewSecondsMax: Int64 = 60
 
-  /// The view must contain the objects that `requiredCollections` lists, and each node's heartbeat
+  /// `view` must contain the objects that `requiredCollections` lists, and each node's heartbeat
   /// and report.
   public init(
     _ view: ClusterView, elected: Set<String>, scheduling: SchedulerConfiguration = .init(),

@@ -20,7 +20,8 @@ public struct ExplanationInputs: Sendable {
     public let namespace: String?
   }
 
-  /// Selects from a view of all objects. `mayList` receives a nil namespace for the whole cluster.
+  /// Selects the inputs from a `ClusterView` that contains all objects. `mayList` receives a nil
+  /// namespace for the whole cluster.
   public init(
     about subject: StoredObject, in cluster: ClusterView, mayList: (Kind, String?) -> Bool
   ) throws(MissingPermission) {

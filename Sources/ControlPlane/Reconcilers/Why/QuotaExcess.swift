@@ -30,7 +30,7 @@ struct QuotaExcess {
       suggestion: "raise the quota to \(formatList(needs))")
   }
 
-  /// Multiplies by repeated doubling, which preserves the quantity's format.
+  /// Returns `base + count * each` by repeated doubling, which preserves the quantity's format.
   private static func sum(_ base: Quantity, _ count: Int64, times each: Quantity) -> Quantity {
     var (total, power, remaining) = (base, each, count)
     while remaining > 0 {

@@ -22,7 +22,7 @@ struct PodControl {
   init(of owner: StoredObject) { self.owner = owner }
 
   /// Returns whether pods should be created: not if the owner or its namespace is being deleted. A
-  /// namespace that is missing from the view may still arrive.
+  /// namespace that is missing from the cache may still arrive.
   func canCreatePods(in view: ClusterView) -> Bool {
     let namespace = owner.objectKey.flatMap { view[ObjectKey(.namespace, name: $0.namespace)] }
     return !owner.meta.isBeingDeleted && namespace?.meta.isBeingDeleted != true

@@ -3,22 +3,23 @@ public import Objects
 public import ReconcilerKit
 
 /// A reconciler that manages dependents, usually pods, for each object of one kind. Its watched
-/// collections, and the owners that a change affects, are derived from the kinds that it declares.
+/// collections, and the workloads that a change affects, are derived from the kinds that it
+/// declares.
 public protocol WorkloadController: Reconciler {
-  /// The kind of the owners.
+  /// The kind of the workloads that the reconciler manages.
   var kind: Kind { get }
-  /// The kinds that an owner controls. A change of such an object affects its controller or, if it
-  /// has none, every owner whose selector matches it.
+  /// The kinds that a workload controls. A change of such an object affects its controller or, if
+  /// it has none, every workload whose selector matches it.
   var owns: [Kind] { get }
   /// Other kinds that the reconciler reads. None by default.
   var watches: [Kind] { get }
-  /// Returns the owners that a change of a watched object affects. None by default.
+  /// Returns the workloads that a change of a watched object affects. None by default.
   func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject]
   /// Returns whether an object without a controller is a candidate for adoption. True by default.
   func mayAdopt(_ object: StoredObject) -> Bool
-  /// Plans for an owner that exists, even if it is being deleted.
+  /// Plans for a workload that exists, even if it is being deleted.
   func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
 }
@@ -74,8 +75,8 @@ extension WorkloadController {
       .filter { LabelSelector(ofWorkload: $0) != nil }
   }
 
-  /// Whether to search for an adopting owner. An orphan is checked again only if the result may
-  /// differ, so that status updates of a bare pod cause no search.
+  /// Returns whether to search for a workload that adopts the object. An orphan is checked again
+  /// only if the result may differ, so that status updates of a bare pod cause no search.
   private func needsAdoptionCheck(_ object: StoredObject, after old: StoredObject?) -> Bool {
     guard object.meta.controller == nil, !object.meta.isBeingDeleted, mayAdopt(object) else {
       return false

@@ -41,7 +41,7 @@ public struct NetworkPolicy: Equatable, Sendable {
     self.namespace = namespace
     self.name = name
     subjects = LabelSelector(lenient: spec["podSelector"]) ?? .everything
-    // These are the API's defaults for `policyTypes`.
+    // Apply the API's defaults for `policyTypes`.
     let declared = spec["policyTypes"].list
     let types =
       !declared.isEmpty

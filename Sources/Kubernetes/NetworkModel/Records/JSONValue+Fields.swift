@@ -1,8 +1,7 @@
 import Base
 import JSON
 
-/// Field accessors that return nil for an unset field, which the API omits or writes as an empty
-/// string or 0.
+/// Accessors that treat a missing or invalid field as nil or empty.
 extension JSONValue {
   var address: IPAddress? { string.flatMap { IPAddress($0) } }
 

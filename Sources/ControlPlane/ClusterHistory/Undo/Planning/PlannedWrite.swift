@@ -8,9 +8,9 @@ import Registry
 /// The change that an undo makes to one object.
 struct PlannedWrite {
   let key: ObjectKey
-  /// Nil for a creation.
+  /// The current object, or nil for a creation.
   let live: StoredObject?
-  /// Nil for a deletion.
+  /// The object to write, or nil for a deletion.
   let target: JSONObject?
   var managedFields: JSONValue?
 

@@ -65,7 +65,7 @@ struct UndoPlanner {
     guard !undo.isVersionMissing else {
       return plan.problems.append("\(title): the history does not have its earlier version")
     }
-    // If the history has a newer version than the view, the stored value is unreadable: the view
+    // If the history has a newer version than the cache, the stored value is unreadable: the cache
     // keeps the last readable version.
     if let last = reader.entry(of: key, at: reader.request.revision), last.operation.leavesActive,
       !last.isObserved, last.revision > view[key]?.modRevision ?? 0

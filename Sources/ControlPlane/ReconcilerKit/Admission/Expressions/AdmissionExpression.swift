@@ -8,7 +8,7 @@ public struct AdmissionExpression: Sendable {
   let variables: [Int]
 
   public enum CompileError: Error, Equatable, Sendable {
-    /// The compiler's error message, with the source line and a position marker.
+    /// The compiler's error message, with the source line and the column marked.
     case compilationFailed(String)
     case wrongType(String)
 

@@ -1,7 +1,7 @@
 import Objects
 import ReconcilerKit
 
-/// Tracks the ResourceClaims of a view, and the allocations of the current plan.
+/// Tracks the cached ResourceClaims, and the allocations of the current plan.
 ///
 /// A transaction writes only one claim, so a pod takes three plans: its claims get the finalizer,
 /// then their allocation and reservation, and then the pod is bound. Each plan decides again.

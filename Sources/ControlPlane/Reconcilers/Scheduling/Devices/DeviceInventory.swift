@@ -45,7 +45,8 @@ struct OfferedDevice {
   }
 }
 
-/// The devices of a view. Each pool is read once, when it is first needed.
+/// The devices that the cached ResourceSlices offer. Each pool is read once, when it is first
+/// needed.
 final class DeviceInventory {
   /// The counter amounts that are not consumed by stored claims, in thousandths.
   private(set) var freeCounters: [OfferedDevice.ID: Int128] = [:]

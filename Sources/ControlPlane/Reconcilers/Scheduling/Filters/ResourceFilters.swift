@@ -3,7 +3,7 @@ import Objects
 /// The filters for a node's free resources and host ports, whose results change with each
 /// placement.
 enum ResourceFilters {
-  /// A faster equivalent of `failures`, without the reasons.
+  /// A faster equivalent of `allFailures`, without the reasons.
   static func fits(_ pod: PodRequirements, on node: NodeState) -> Bool {
     guard node.podCount < node.info.podsMax, !hasPortConflict(pod, node) else { return false }
     let (requested, used, allocatable) = (pod.requests, node.requested, node.info.allocatable)

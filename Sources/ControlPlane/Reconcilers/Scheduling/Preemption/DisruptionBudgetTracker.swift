@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Tracks the disruption budgets of a view, and how much of them the current plan has used.
+/// Tracks the cached PodDisruptionBudgets, and how much of them the current plan has used.
 struct DisruptionBudgetTracker {
   private let view: ClusterView
   private var allowances: [StoreKey: Int64] = [:]

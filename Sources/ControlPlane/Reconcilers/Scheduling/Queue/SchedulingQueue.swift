@@ -14,7 +14,7 @@ struct SchedulingQueue {
   private(set) var active: Set<Int> = []
   private var numbers: [Bucket.Name: Int] = [:]
   private var bucketOfPod: [StoreKey: Int] = [:]
-  /// The unschedulable buckets with pods whose status may not show the verdict yet.
+  /// The unschedulable buckets with pods whose status may not show the scheduling failure yet.
   private var bucketsToReport: Set<Int> = []
   private var nextNumber = 0
 

@@ -89,7 +89,7 @@ struct ResourceScores: Equatable {
 }
 
 extension ResourceAmounts {
-  /// `cpu` is in millicores.
+  /// Returns the amount of a standard or extended resource. `cpu` is in millicores.
   func amount(ofAny name: String) -> Int64 {
     switch name {
     case "cpu": cpuMilli

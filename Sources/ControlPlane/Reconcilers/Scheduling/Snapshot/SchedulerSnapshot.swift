@@ -98,7 +98,7 @@ struct SchedulerSnapshot {
     if nodeIndex < nodes.count { nodes[nodeIndex].version = version }
   }
 
-  // MARK: - Applying view changes
+  // MARK: - Applying cache changes
 
   mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
     guard let key = (new ?? old)?.objectKey else { return }

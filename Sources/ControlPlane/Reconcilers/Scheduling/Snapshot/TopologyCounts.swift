@@ -11,9 +11,9 @@ struct TopologyCounts {
   /// How other pods in the same domain relate to this pod. A domain is the set of nodes that share
   /// a label value.
   enum RelationKind {
-    /// They match all of the pod's required affinity terms.
+    /// Pods that match all required affinity terms of the pod being scheduled.
     case affinity
-    /// They match one of the pod's required anti-affinity terms.
+    /// Pods that match a required anti-affinity term of the pod being scheduled.
     case antiAffinity
     /// One of their required anti-affinity terms matches the pod.
     case existingAntiAffinity

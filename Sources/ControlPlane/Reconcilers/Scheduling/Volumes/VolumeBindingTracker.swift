@@ -2,7 +2,7 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Tracks the claims and volumes of a view, and the choices of the current plan.
+/// Tracks the cached claims and volumes, and the choices of the current plan.
 struct VolumeBindingTracker {
   private let view: ClusterView
   private lazy var free = PersistentVolume.unreservedVolumes(in: view)
@@ -69,7 +69,7 @@ struct VolumeBindingTracker {
     if claim.volumeName.isEmpty, let volume = claim.reservedVolume(in: view) {
       return .binding(volume)
     }
-    // A view may have the bound claim before it has the new volume.
+    // The cache may have the bound claim before it has the new volume.
     if let node = claim.selectedNode { return .provisioning(node: node) }
     if claim.wasBound { return .impossible(.volumeMissing) }
     guard claim.volumeName.isEmpty, let storage = claim.storageClass(in: view),

@@ -10,7 +10,7 @@ struct ClaimBindingPlanner {
   let context: PlanContext
 
   var plan: ReconcilePlan {
-    // All volumes and classes that existed before the claim must be in the view.
+    // All volumes and classes that existed before the claim must be in the cache.
     let createRevision = claim.object.createRevision
     guard view.syncedRevision >= createRevision else { return .waiting(for: createRevision) }
     guard !claim.volumeName.isEmpty else { return planVolumeSearch() }

@@ -106,8 +106,8 @@ struct LocalVolumeCreation {
     return ReconcilePlan([Step(intents, guards: guards, event: event)])
   }
 
-  /// Deletes an unneeded volume if it is empty. Waits until the view is as recent as the entry,
-  /// because the claim may be missing from a stale view.
+  /// Deletes an unneeded volume if it is empty. Waits until the cache is as recent as the node's
+  /// volume entry, because the claim may be missing from a stale cache.
   private func planUnneededVolumeDeletion() -> ReconcilePlan {
     guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
     let entryRevision = operation.entry?.modRevision ?? 0

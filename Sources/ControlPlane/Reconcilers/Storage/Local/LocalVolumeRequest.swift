@@ -8,7 +8,7 @@ struct LocalVolumeRequest {
   let storage: StorageClass
   /// Whether the volume should be a plain directory, without a size limit.
   var isUnlimited = false
-  /// The `VolumeRecovery.owner` of the claim's namespace.
+  /// The `VolumeRecovery.ownerUID` of the claim's namespace.
   var owner: String?
 
   /// The annotation of a PersistentVolume with the reason why it is a plain directory.

@@ -194,7 +194,7 @@ struct SchedulingSuggestions {
       key: node.object.key, json: fields.json, createRevision: 0, modRevision: 0)
     var (snapshot, filters) = (dryRun.snapshot, dryRun.filters)
     snapshot.update(old: node.object, new: changed, in: view)
-    // Add the assumed pods again, because the view does not contain them.
+    // Add the assumed pods again, because `view` does not contain them.
     for assigned in node.assignedPods where assigned.node.isEmpty {
       guard let nodeIndex = snapshot.nodeIndexes[node.name] else { break }
       snapshot.remove(assigned.pod.key, at: nodeIndex)
