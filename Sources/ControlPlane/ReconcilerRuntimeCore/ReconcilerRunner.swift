@@ -26,13 +26,12 @@ struct ReconcilerRunner: Sendable {
   /// The keys whose plans have unsent steps, in planning order.
   var unsent: [WorkKey] = []
   var keyStates: [WorkKey: WorkKeyState] = [:]
-  /// The reconciler's own index of the view, while it is active.
+  /// The reconciler's own index of the cache, while it is active.
   var viewIndex: (any ViewIndex)?
   /// Quarantined objects that have not been passed to the reconciler or its index.
   var withheldKeys: Set<StoreKey> = []
   var inFlight = 0
   var counters = ReconcilerStatus.Counters()
-  private let informerCount: Int
 
   init(
     _ reconciler: any Reconciler, registry: ObjectRegistry, informers: [Int], informerCount: Int
@@ -41,7 +40,6 @@ struct ReconcilerRunner: Sendable {
     self.registry = registry
     client = WriteOrigin.clientName(ofController: reconciler.name)
     self.informers = informers
-    self.informerCount = informerCount
     queue = WorkQueue(informers: informerCount) { $0.namespace }
     election = reconciler.electsLeader ? .waiting(until: nil) : nil
   }
@@ -62,8 +60,8 @@ struct ReconcilerRunner: Sendable {
     queue.depth == 0 && inFlight == 0 && queue.nextDue.map { $0 > now } ?? true
   }
 
-  // The next two methods are called for every reconciler in each step. They mutate the runner in
-  // place, because access from outside would copy the whole value.
+  // The next two methods are called for every reconciler in each event loop iteration. They mutate
+  // the runner in place, because access from outside would copy the whole value.
 
   mutating func dequeueKey(commitsMax: Int) -> WorkKey? {
     mayPlan(commitsMax: commitsMax) ? queue.dequeue() : nil

@@ -1,4 +1,5 @@
 import HTTP
+import Registry
 import Schemas
 import Base
 import JSON
@@ -32,11 +33,10 @@ struct MetricSource {
       if case .external = subject { ["v1beta1.external"] } else {
         ["v1beta2.custom", "v1beta1.custom"]
       }
-    guard
-      let api = apis.first(where: {
-        view[ObjectKey(.apiService, name: "\($0).metrics.k8s.io")] != nil
-      })
-    else {
+    let registered = apis.first {
+      view[ObjectKey(.apiService, name: "\($0).metrics.k8s.io")] != nil
+    }
+    guard let api = registered else {
       guard view[ObjectKey(.namespace, name: "keelson-monitoring")] != nil else {
         throw Failure(
           text:
@@ -44,9 +44,8 @@ struct MetricSource {
         )
       }
       let query = try Self.prometheusQuery(metric, of: subject, in: namespace)
-      (path, isAdapter) = (
-        "\(Self.monitor)/api/v1/query?query=\(PercentEncoding.encoded(query))", false
-      )
+      path = "\(Self.monitor)/api/v1/query?query=\(PercentEncoding.encoded(query))"
+      isAdapter = false
       return
     }
     let parts = api.split(byte: ".")
@@ -59,9 +58,7 @@ struct MetricSource {
   ) throws(Failure) -> String {
     let encoded = PercentEncoding.encoded
     guard let selector = metric.selector.map({ try? LabelSelector(json: $0.value) }) ?? .everything
-    else {
-      throw Failure(text: "the metric's selector is invalid")
-    }
+    else { throw Failure(text: "the metric's selector is invalid") }
     let (name, labels) = (encoded(metric.name), encoded(selector.description))
     switch subject {
     case .external: return "\(name)?labelSelector=\(labels)"
@@ -73,11 +70,8 @@ struct MetricSource {
     case .object(let object):
       let version = object.apiVersion.isEmpty ? "v1" : object.apiVersion
       guard let kind = view.types.table.resource(apiVersion: version, kind: object.kind)?.kind
-      else {
-        throw Failure(text: "the kind \(object.kind) does not exist in \(version)")
-      }
-      let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
-      return "\(resource)/\(encoded(object.name))/\(name)?metricLabelSelector=\(labels)"
+      else { throw Failure(text: "the kind \(object.kind) does not exist in \(version)") }
+      return "\(kind.qualifiedPlural)/\(encoded(object.name))/\(name)?metricLabelSelector=\(labels)"
     }
   }
 
@@ -120,9 +114,8 @@ struct MetricSource {
       let isEqual = term.operator == "In" || term.operator == "DoesNotExist"
       matchers.append(try labelMatcher(term.key, isEqual ? "=~" : "!~", term.values))
     }
-    let (name, labels) = (
-      try validatedIdentifier(metric.name), "{" + matchers.joined(separator: ",") + "}"
-    )
+    let name = try validatedIdentifier(metric.name)
+    let labels = "{" + matchers.joined(separator: ",") + "}"
     return "sum\(grouping)(\(name)\(labels) or rate(\(name)_total\(labels)[2m]))"
   }
 

@@ -6,17 +6,14 @@ struct AutoscalerFailure: Error, Equatable {
   let reason: String
   let message: String
 
-  init(_ reason: String, _ message: String) {
-    self.reason = reason
-    self.message = message
-  }
+  init(_ reason: String, _ message: String) { (self.reason, self.message) = (reason, message) }
 }
 
 /// A metric of the type `Resource` or `ContainerResource`. Amounts are in thousandths, and 128 bits
 /// wide so that sums cannot overflow.
 struct ResourceMetric {
   let resource: String
-  /// Nil if all containers of a pod count.
+  /// The container whose usage is measured, or nil for all containers of a pod.
   let container: String?
   let target: Target
 
@@ -28,9 +25,7 @@ struct ResourceMetric {
   init(_ metric: AutoscalingV2.MetricSpec) throws(AutoscalerFailure) {
     let type = metric.type
     guard type == "Resource" || type == "ContainerResource" else {
-      throw AutoscalerFailure(
-        "FailedGet\(type)Metric",
-        "the metric of type \(type) has no source")
+      throw AutoscalerFailure("FailedGet\(type)Metric", "the metric of type \(type) has no source")
     }
     let (ofPod, ofContainer) = (metric.resource ?? .empty, metric.containerResource ?? .empty)
     resource = type == "Resource" ? ofPod.name : ofContainer.name

@@ -8,7 +8,6 @@ public import ReconcilerKit
 /// failed.
 public struct SigningReconciler: Reconciler {
   public let name = "csrsigning"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.certificateSigningRequest), .objects(.node), .objects(.service),
   ]
@@ -32,24 +31,25 @@ public struct SigningReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext)
     -> ReconcilePlan
   {
-    guard let stored = SigningRequest.storedRequest(at: key, in: view) else { return .nothing }
+    guard let stored = view.activeObject(.certificateSigningRequest, at: key) else {
+      return .nothing
+    }
     let request = SigningRequest(stored.json)
     guard request.isPending, Self.isApproved(request, context), let signer = request.signer,
       let sign = signers.sign[signer]
     else { return .nothing }
-    // The view must contain every node that existed at the time of the approval.
+    // The cache must contain every node that existed at the time of the approval.
     guard view.syncedRevision >= stored.modRevision else {
       return .waiting(for: stored.modRevision)
     }
     var updated = CertificatesV1.CertificateSigningRequest(stored)
     switch certificateTemplate(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
-    case .success(let pem):
-      updated.status.certificate = Base64.encode(pem)
+    case .success(let pem): updated.status.certificate = Base64.encode(pem)
     case .failure(let failure):
       updated.json = SigningRequest.Decision.failed.addingCondition(
         to: stored, reason: "SignerValidationFailure", message: failure.message)
     }
-    return ReconcilePlan([Step([.updateStatus(from: stored, to: updated.json)])])
+    return .writing(.updateStatus(from: stored, to: updated.json))
   }
 
   private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {
@@ -69,8 +69,7 @@ public struct SigningReconciler: Reconciler {
       SignerPolicy.violation(of: signer, to: names, usages: request.usages)
       ?? (signer == .nodeServing ? SignerPolicy.violation(forServing: names, in: view) : nil)
     if let violation { return .failure(.init(violation)) }
-    let spec = request.spec
-    let requested = spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
+    let requested = request.spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
     let length = min(requested ?? signers.validityMax, signers.validityMax)
     let start = now.milliseconds - Self.backdating.milliseconds
     let end = (length < Self.shortValidity ? now.milliseconds : start) + length.milliseconds

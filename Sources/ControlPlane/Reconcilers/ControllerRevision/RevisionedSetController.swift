@@ -24,11 +24,11 @@ protocol RevisionedSetController: WorkloadController {
   func rejectionEvent(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
 }
 
-/// The decision of a `RevisionedSetController` for one set.
+/// The writes and status that a controller plans for one StatefulSet or DaemonSet.
 struct WorkloadSetDecision {
-  /// The steps, which are independent of each other.
+  /// The transactions to commit, which are independent of each other.
   var steps: [Step] = []
-  /// The set's `status` before these steps.
+  /// The `status` of the StatefulSet or DaemonSet before `steps` are committed.
   var status = JSONObject()
   /// The delays after which the decision may change without any change to the cluster.
   var requeueDelays: [Duration] = []
@@ -45,14 +45,14 @@ extension RevisionedSetController {
     -> ReconcilePlan
   {
     if owner.meta.isBeingDeleted {
-      let pods = ControllerRefManager.controlledObjects(.pod, by: owner, in: view)
+      let pods = view.controlledObjects(.pod, by: owner)
       let status = status(ofTerminating: owner, pods: pods, now: context.now)
       return status.map { ReconcilePlan(statusSteps($0, of: owner)) } ?? .nothing
     }
     guard let (selector, revisions, pods) = claimRevisionsAndPods(by: owner, in: view) else {
       return .nothing
     }
-    // A stale view would miss the pods that a previous set orphaned, and create duplicates.
+    // A stale cache would miss the pods that a previous set orphaned, and create duplicates.
     guard view.syncedRevision >= owner.createRevision else {
       return .waiting(for: owner.createRevision)
     }
@@ -116,7 +116,6 @@ extension RevisionedSetController {
     var changed = AnyKind.Workload(set)
     changed.status = AnyKind.Status(status)
     changed.status.observedGeneration = set.meta.generation
-    return set.isEquivalent(to: changed.json)
-      ? [] : [Step([.updateStatus(from: set, to: changed.json)])]
+    return Step.statusUpdate(of: set, to: changed.json).map { [$0] } ?? []
   }
 }

@@ -40,10 +40,7 @@ struct DeploymentRollout {
   var oldSets: [OwnedReplicaSet] { sets.indices.filter { $0 != newSetIndex }.map { sets[$0] } }
 
   /// The revision number for the newest template: higher than those of all other sets.
-  var nextRevision: Int64 {
-    let highest = oldSets.map(\.revision).max() ?? 0
-    return highest == .max ? highest : highest + 1
-  }
+  var nextRevision: Int64 { saturatingSum(oldSets.map(\.revision).max() ?? 0, 1) }
 
   // MARK: - Existing pods
 
@@ -51,22 +48,22 @@ struct DeploymentRollout {
   /// controller has not observed the current spec, and may still create pods for an earlier size.
   ///
   /// An up-to-date status counts every pod created before it, and `ReplicaSetReconciler` creates
-  /// later pods only up to the current size. The pods in the view are less reliable, because they
+  /// later pods only up to the current size. The pods in the cache are less reliable, because they
   /// may be older than the status.
   private func podCountUpperBound(_ set: OwnedReplicaSet) -> Int64? {
     let counted = max(set.replicas, set.status.replicas)
     if set.isBeingDeleted {
-      // No more pods are created for a ReplicaSet that is being deleted, so a synced view contains
+      // No more pods are created for a ReplicaSet that is being deleted, so a synced cache contains
       // all of its pods.
       guard view.syncedRevision >= set.object.modRevision else { return counted }
-      let pods = ControllerRefManager.controlledObjects(.pod, by: set.object, in: view)
+      let pods = view.controlledObjects(.pod, by: set.object)
       return Int64(pods.count(where: \.isActivePod))
     }
     return set.isObserved ? counted : nil
   }
 
-  /// The revision that the view must reach to contain all pods of the sets being deleted, or nil if
-  /// it has reached it.
+  /// The revision that the cache must reach to contain all pods of the sets being deleted, or nil
+  /// if it has reached it.
   var awaitedRevision: Int64? {
     let revision = sets.filter(\.isBeingDeleted).map(\.object.modRevision).max() ?? 0
     return revision > view.syncedRevision ? revision : nil
@@ -96,13 +93,12 @@ struct DeploymentRollout {
     return Int64(count)
   }
 
-  /// Returns conservative bounds for a set's pods from its status and the view, because either may
+  /// Returns conservative bounds for a set's pods from its status and the cache, because either may
   /// be stale. Nothing is certain until its controller has observed the spec: the set may have been
   /// scaled down and up again.
   func podCountBounds(_ set: OwnedReplicaSet) -> PodCountBounds {
     let counts = PodCounts(
-      of: ControllerRefManager.controlledObjects(.pod, by: set.object, in: view),
-      minReadySeconds: set.minReadySeconds,
+      of: view.controlledObjects(.pod, by: set.object), minReadySeconds: set.minReadySeconds,
       now: now)
     guard set.isObserved else { return PodCountBounds(available: 0, ready: set.replicas) }
     return PodCountBounds(
@@ -127,9 +123,7 @@ struct DeploymentRollout {
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
-        || ControllerRefManager.controlledObjects(.pod, by: set.object, in: view).contains {
-          $0.pod?.isTerminal == false
-        }
+        || view.controlledObjects(.pod, by: set.object).contains { $0.pod?.isTerminal == false }
     }
   }
 
@@ -146,12 +140,10 @@ struct DeploymentRollout {
     updated.spec.replicas = replicas
     updated.annotate(sizeAnnotations)
     let direction = set.replicas < replicas ? "up" : "down"
-    let message =
-      "Scaled \(direction) replica set \(set.name) from \(set.replicas) to \(replicas)"
+    let message = "Scaled \(direction) replica set \(set.name) from \(set.replicas) to \(replicas)"
     return Step(
       [.update(from: set.object, to: updated.json)], guards: [.unchanged(deployment)] + guards,
-      event: hasSize
-        ? nil : PlannedEvent(regarding: deployment, reason: "ScalingReplicaSet", message: message))
+      event: hasSize ? nil : PlannedEvent.normal(deployment, "ScalingReplicaSet", message))
   }
 
   var sizeAnnotations: [(name: String, value: String)] {

@@ -24,22 +24,12 @@ struct EndpointSlicePacker {
 
   typealias Endpoint = DiscoveryV1.Endpoint
 
-  private let owner: SliceOwner
-  private let family: String
-  private let slices: [StoredObject]
-  private let desired: [EndpointPorts: [Endpoint]]
+  let owner: SliceOwner
+  let family: String
+  let slices: [StoredObject]
+  let desired: [EndpointPorts: [Endpoint]]
 
-  init(
-    _ owner: SliceOwner, family: String, slices: [StoredObject],
-    desired: [EndpointPorts: [Endpoint]]
-  ) {
-    self.owner = owner
-    self.family = family
-    self.slices = slices
-    self.desired = desired
-  }
-
-  private struct SliceDraft {
+  private struct SliceUpdate {
     let old: StoredObject
     var endpoints: [Endpoint]
     /// Whether the endpoints change, not only the metadata.
@@ -48,10 +38,7 @@ struct EndpointSlicePacker {
 
   /// Returns independent steps, each of which writes one slice.
   func sliceWriteSteps(random: inout PRNG) -> [Step] {
-    var groups: [EndpointPorts: [StoredObject]] = [:]
-    for slice in slices {
-      groups[Self.ports(of: slice), default: []].append(slice)
-    }
+    let groups = Dictionary(grouping: slices, by: Self.ports)
     var sets = Set(desired.keys).union(groups.keys).sorted()
     // A Service always has at least one slice, even an empty one, so that clients that watch slices
     // see it.
@@ -61,16 +48,16 @@ struct EndpointSlicePacker {
     var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
     var needsPlaceholder = desired.isEmpty
     for ports in sets {
-      var drafts = self.makeDrafts(groups[ports] ?? [], desired[ports] ?? [])
-      let added = addMissingEndpoints(&drafts, with: desired[ports] ?? [])
-      for draft in drafts {
-        let isPlaceholder = needsPlaceholder && draft.endpoints.isEmpty
-        if draft.endpoints.isEmpty, !isPlaceholder {
-          emptied.append(draft.old)
+      var updates = self.makeUpdates(groups[ports] ?? [], desired[ports] ?? [])
+      let added = addMissingEndpoints(&updates, with: desired[ports] ?? [])
+      for update in updates {
+        let isPlaceholder = needsPlaceholder && update.endpoints.isEmpty
+        if update.endpoints.isEmpty, !isPlaceholder {
+          emptied.append(update.old)
           continue
         }
         needsPlaceholder = false
-        if let step = updateStep(draft) { steps.append(step) }
+        if let step = updateStep(update) { steps.append(step) }
       }
       unplaced += added.map { ($0, ports) }
       if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
@@ -81,7 +68,7 @@ struct EndpointSlicePacker {
       let refilling = emptied.popLast().map { replaceEndpointsStep($0, with: endpoints, ports) }
       steps.append(refilling ?? createStep(endpoints, ports, &random))
     }
-    return steps + emptied.map { Step([.delete($0, DeleteOptions())]) }
+    return steps + emptied.map { Step([.delete($0)]) }
   }
 
   private static func ports(of slice: StoredObject) -> EndpointPorts {
@@ -95,24 +82,25 @@ struct EndpointSlicePacker {
   }
 
   /// Returns each slice with only its still desired endpoints, in their updated form.
-  private func makeDrafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceDraft] {
+  private func makeUpdates(_ slices: [StoredObject], _ desired: [Endpoint]) -> [SliceUpdate] {
     var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
       let current = DiscoveryV1.EndpointSlice(slice).endpoints
       let retained = current.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
-      return SliceDraft(old: slice, endpoints: retained, isChanged: retained != current)
+      return SliceUpdate(old: slice, endpoints: retained, isChanged: retained != current)
     }
   }
 
-  /// Adds the missing endpoints to the drafts, and returns the groups that need new slices.
-  private func addMissingEndpoints(_ drafts: inout [SliceDraft], with desired: [Endpoint])
+  /// Adds the missing endpoints to the existing slices, and returns the groups that need new
+  /// slices.
+  private func addMissingEndpoints(_ updates: inout [SliceUpdate], with desired: [Endpoint])
     -> [[Endpoint]]
   {
-    let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
+    let placed = Set(updates.flatMap { $0.endpoints.map(Self.identity) })
     var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
-    for index in drafts.indices where drafts[index].isChanged && !rest.isEmpty {
-      let capacity = max(Self.endpointsMax - drafts[index].endpoints.count, 0)
-      drafts[index].endpoints += rest.prefix(capacity)
+    for index in updates.indices where updates[index].isChanged && !rest.isEmpty {
+      let capacity = max(Self.endpointsMax - updates[index].endpoints.count, 0)
+      updates[index].endpoints += rest.prefix(capacity)
       rest = rest.dropFirst(capacity)
     }
     var added: [[Endpoint]] = []
@@ -122,12 +110,12 @@ struct EndpointSlicePacker {
     }
     guard !rest.isEmpty else { return added }
     // Use the fullest slice that fits all remaining endpoints, to keep the number of slices low.
-    let fitting = drafts.indices.filter {
-      drafts[$0].endpoints.count + rest.count <= Self.endpointsMax
+    let fitting = updates.indices.filter {
+      updates[$0].endpoints.count + rest.count <= Self.endpointsMax
     }
-    if let index = fitting.max(by: { drafts[$0].endpoints.count < drafts[$1].endpoints.count }) {
-      drafts[index].endpoints += rest
-      drafts[index].isChanged = true
+    if let index = fitting.max(by: { updates[$0].endpoints.count < updates[$1].endpoints.count }) {
+      updates[index].endpoints += rest
+      updates[index].isChanged = true
     } else {
       added.append(Array(rest))
     }
@@ -136,12 +124,12 @@ struct EndpointSlicePacker {
 
   // MARK: - Writes
 
-  private func updateStep(_ draft: SliceDraft) -> Step? {
-    var slice = DiscoveryV1.EndpointSlice(draft.old)
-    if draft.isChanged { slice.endpoints = draft.endpoints }
+  private func updateStep(_ update: SliceUpdate) -> Step? {
+    var slice = DiscoveryV1.EndpointSlice(update.old)
+    if update.isChanged { slice.endpoints = update.endpoints }
     let json = addingMetadata(slice)
-    guard !draft.old.isEquivalent(to: json) else { return nil }
-    return Step([.update(from: draft.old, to: json)], guards: [.exists(owner.object)])
+    guard !update.old.isEquivalent(to: json) else { return nil }
+    return Step([.update(from: update.old, to: json)], guards: [.exists(owner.object)])
   }
 
   private func replaceEndpointsStep(

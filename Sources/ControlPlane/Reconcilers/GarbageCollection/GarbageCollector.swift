@@ -11,12 +11,11 @@ import Schemas
 /// - Orphan (`orphan`): an owner remains until no dependent refers to it.
 ///
 /// An owner counts as deleted if no object has its kind and uid. Each deletion of a dependent
-/// compares in the store that the owner's key is empty or holds another object, so a stale view
+/// compares in the store that the owner's key is empty or holds another object, so a stale cache
 /// deletes nothing. Planning starts only after all collections are listed. Owners of unknown kinds
 /// are never treated as deleted.
 public struct GarbageCollector: Reconciler {
   public let name = "garbage-collector"
-  public let electsLeader = true
   public let collections: [KeyCollection]
 
   /// The maximum number of dependents that one plan of their owner updates.
@@ -111,9 +110,8 @@ public struct GarbageCollector: Reconciler {
   {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
-      let steps = dependents.prefix(dependentsPerPlanMax).map { dependent in
-        Step([.update(from: dependent, to: dependent.json.removingReference(owner: owner.meta.uid))]
-        )
+      let steps = dependents.prefix(dependentsPerPlanMax).map {
+        Step([.update(from: $0, to: $0.json.removingReference(owner: owner.meta.uid))])
       }
       return ReconcilePlan(steps, order: .independent)
     }
@@ -133,8 +131,8 @@ public struct GarbageCollector: Reconciler {
     return isBlocked ? .nothing : planFinalizerRemoval(foregroundFinalizer, from: owner, in: view)
   }
 
-  /// Removes a finalizer once the view has reached the owner's deletion. Before that, a recently
-  /// created dependent may be missing from the view.
+  /// Removes a finalizer once the cache has reached the owner's deletion. Before that, a recently
+  /// created dependent may be missing from the cache.
   private static func planFinalizerRemoval(
     _ finalizer: String, from owner: StoredObject, in view: ClusterView
   ) -> ReconcilePlan {
@@ -144,6 +142,6 @@ public struct GarbageCollector: Reconciler {
     guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
       return .nothing
     }
-    return ReconcilePlan([Step([.removingFinalizer(owner, named: finalizer)])])
+    return .writing(.removingFinalizer(owner, named: finalizer))
   }
 }

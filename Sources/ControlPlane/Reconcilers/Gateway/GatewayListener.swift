@@ -23,9 +23,9 @@ struct GatewayListener {
   private let allowedNamespaces: JSONValue?
 
   init(_ json: JSONValue, namespace: String, reservations: HostReservations, in view: ClusterView) {
-    (name, port, host) = (
-      json["name"]?.string ?? "", json["port"]?.int64 ?? 0, json["hostname"]?.string ?? ""
-    )
+    name = json["name"]?.string ?? ""
+    port = json["port"]?.int64 ?? 0
+    host = json["hostname"]?.string ?? ""
     (self.namespace, allowedNamespaces) = (namespace, json["allowedRoutes"]?["namespaces"])
     endpoint = IngressListener("\(json["protocol"]?.string?.lowercased() ?? "")-\(port)")
     guard let endpoint else {
@@ -64,9 +64,7 @@ struct GatewayListener {
     throws(GatewayProblem) -> IngressRecord.Certificate
   {
     guard let reference, let key = GatewayAPI.referencedKey(reference, of: .secret, from: namespace)
-    else {
-      throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret")
-    }
+    else { throw GatewayProblem("InvalidCertificateRef", "tls.certificateRefs must name a Secret") }
     guard GatewayAPI.isReferencePermitted(key, from: GatewayAPI.gateway, in: namespace, view) else {
       throw .notPermitted(key)
     }

@@ -79,14 +79,10 @@ struct GatewayRoutePlan {
     throws(GatewayProblem) -> IngressRoute.Backend
   {
     guard let service = GatewayAPI.referencedKey(reference, of: .service, from: key.namespace)
-    else {
-      throw GatewayProblem("InvalidKind", "a backend must be a Service")
-    }
+    else { throw GatewayProblem("InvalidKind", "a backend must be a Service") }
     let isGRPC = key.kind == GatewayAPI.grpcRoute
-    guard
-      GatewayAPI.isReferencePermitted(
-        service, from: isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute, in: key.namespace, view
-      )
+    let kind = isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute
+    guard GatewayAPI.isReferencePermitted(service, from: kind, in: key.namespace, view)
     else { throw .notPermitted(service) }
     let requiresTLS = view.objects(GatewayAPI.backendTLSPolicy, in: service.namespace).contains {
       ($0.json["spec"]?["targetRefs"]?.array ?? []).contains {

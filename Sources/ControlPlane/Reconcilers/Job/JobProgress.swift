@@ -30,7 +30,7 @@ struct JobProgress {
     canCreatePods = PodControl(of: job).canCreatePods(in: view)
     pods = view.pods(trackedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
       .map { JobPod($0, of: spec) }
-    let tracked = pods.filter { JobTrackingFinalizer.isTracked($0.object) }
+    let tracked = pods.filter(\.isTracked)
     let stored = JobPodCounts(BatchV1.Job(job).status, of: spec, tracked: Set(tracked.map(\.uid)))
     let listed = Set(stored.succeeded.listed + stored.failed.listed)
     countedPods = tracked.filter { listed.contains($0.uid) }
@@ -75,9 +75,7 @@ struct JobProgress {
     var found: [Int64: JobPod] = [:]
     for pod in unlisted where pod.hasFailed {
       guard let index = pod.index, !activeIndexes.contains(index), !counts.isIndexFinished(index)
-      else {
-        continue
-      }
+      else { continue }
       if pod.attempts.total > found[index]?.attempts.total ?? 0 { found[index] = pod }
     }
     return found

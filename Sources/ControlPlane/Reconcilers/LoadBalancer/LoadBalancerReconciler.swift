@@ -7,13 +7,12 @@ public import ReconcilerKit
 /// Assigns external addresses to Services of type LoadBalancer. Each kind of key has its own
 /// planner:
 ///
-///     a Service                        PoolAddressAssignment  assigns addresses from the pool
-///                                      NodeAddressAssignment  or those of the nodes
-///     /network/balancers/<address>     Announcers       selects nodes, and releases the address
-///     /allocations/balancer/<uid>      CloudBalancerPlanner   runs the provider
+///     a Service                    PoolAddressAssignment    assigns addresses from the pool
+///                                  NodeAddressAssignment    or those of the nodes
+///     /network/balancers/<address> AddressAnnouncerPlanner  selects nodes, releases the address
+///     /allocations/balancer/<uid>  CloudBalancerPlanner     runs the provider
 public struct LoadBalancerReconciler: Reconciler {
   public let name = "load-balancer"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.service), .objects(.node), .objects(.configMap), .nodes, .network, .allocations,
   ]
@@ -52,7 +51,7 @@ public struct LoadBalancerReconciler: Reconciler {
       return .nothing
     }
     updated.status.conditions.remove(LoadBalancerService.conditionType)
-    return ReconcilePlan([Step([.updateStatus(from: service, to: updated.json)])])
+    return .writing(.updateStatus(from: service, to: updated.json))
   }
 
   // MARK: - Watched changes

@@ -108,9 +108,7 @@ struct NodeObjectUpdate {
       if old != "True", new == "True" { reasons.append(startReason) }
       if old == "True", new == "False" { reasons.append(endReason) }
     }
-    return reasons.first.map {
-      PlannedEvent(regarding: node, reason: $0, message: "Node \(name) status is now: \($0)")
-    }
+    return reasons.first.map { PlannedEvent.normal(node, $0, "Node \(name) status is now: \($0)") }
   }
 
   private static let pressureEvents = [
@@ -165,9 +163,9 @@ struct NodeObjectUpdate {
   }
 
   /// Returns the kubelet's reason and message for a condition (nodestatus setters).
-  private static func defaultReason(_ type: String, isTrue: Bool) -> (
-    reason: String, message: String
-  )? {
+  private static func defaultReason(_ type: String, isTrue: Bool)
+    -> (reason: String, message: String)?
+  {
     switch (type, isTrue) {
     case ("Ready", true): ("KubeletReady", "kubelet is posting ready status")
     case ("Ready", false): ("KubeletNotReady", "kubelet is not ready")
@@ -179,8 +177,7 @@ struct NodeObjectUpdate {
     case ("DiskPressure", false): ("KubeletHasNoDiskPressure", "kubelet has no disk pressure")
     case ("PIDPressure", true):
       ("KubeletHasInsufficientPID", "kubelet has insufficient PID available")
-    case ("PIDPressure", false):
-      ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
+    case ("PIDPressure", false): ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
     default: nil
     }
   }

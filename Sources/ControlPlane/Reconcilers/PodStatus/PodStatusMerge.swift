@@ -14,11 +14,10 @@ struct PodStatusMerge {
 
   /// The only conditions that the node owns.
   static let nodeConditions =
-    [
-      "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget",
-    ] + transientConditions
+    ["PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget"]
+    + transientConditions
 
-  /// These are removed when the node no longer reports them.
+  /// The pod conditions that are removed when the node no longer reports them.
   private static let transientConditions = ["PodResizePending", "PodResizeInProgress"]
 
   /// The merged status, or nil if the report must be ignored because the pod is in a terminal

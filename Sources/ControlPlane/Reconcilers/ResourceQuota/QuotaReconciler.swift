@@ -9,11 +9,10 @@ public import ReconcilerKit
 ///
 /// New objects are charged in the Txn that creates them. This reconciler releases the usage of
 /// deleted and terminated objects, and a new limit takes effect once existing usage is counted. It
-/// writes only if the view has reached the quota's revision, and any later charge changes the quota
-/// and fails the compare.
+/// writes only if the cache has reached the quota's revision, and any later charge changes the
+/// quota and fails the compare.
 public struct QuotaReconciler: Reconciler {
   public let name = "resourcequota"
-  public let electsLeader = true
   public let collections: [KeyCollection]
 
   /// Objects of these kinds are counted.
@@ -84,6 +83,6 @@ public struct QuotaReconciler: Reconciler {
     guard let counted = QuotaStatusCalculator.withRecalculatedUsage(quota, in: view) else {
       return .nothing
     }
-    return ReconcilePlan([Step([.updateStatus(from: quota, to: counted)])])
+    return .writing(.updateStatus(from: quota, to: counted))
   }
 }

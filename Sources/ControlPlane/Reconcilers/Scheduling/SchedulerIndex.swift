@@ -113,7 +113,7 @@ struct SchedulerIndex: ViewIndex {
         of: pods[0].meta.namespace, now: round.context.now),
         bucket.pods.contains(where: { $0.pod?.resourceClaims.isEmpty == false })
       {
-        plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
+        plan.requeue(within: delay)
         continue
       }
       var failure: UnschedulableVerdict?
@@ -147,14 +147,14 @@ struct SchedulerIndex: ViewIndex {
       } else if let delay = pods.compactMap({
         provisioning.remainingDelay(of: $0, now: round.context.now)
       }).max() {
-        plan.requeueAfter = min(plan.requeueAfter ?? delay, delay)
+        plan.requeue(within: delay)
       } else {
         plan.steps += steps
       }
     }
   }
 
-  /// Returns the revision that the view must reach, because each collection has its own watch. A
+  /// Returns the revision that the cache must reach, because each collection has its own watch. A
   /// pod needs the claims, volumes and classes created before it, and preemption needs the budgets
   /// created before its nomination.
   private static func revisionAwaited(for pod: StoredObject) -> Int64? {
@@ -170,9 +170,8 @@ struct SchedulerIndex: ViewIndex {
     let former = assumedPods
     assumedPods = [:]
     for assumed in current {
-      assumedPods[assumed.assigned.pod.key] = (
-        assumed.assigned, snapshot.nodes[assumed.nodeIndex].name
-      )
+      let node = snapshot.nodes[assumed.nodeIndex].name
+      assumedPods[assumed.assigned.pod.key] = (assumed.assigned, node)
     }
     guard queue.hasUnschedulable else { return }
     for (key, assumed) in assumedPods where former[key]?.node != assumed.node {
@@ -181,9 +180,7 @@ struct SchedulerIndex: ViewIndex {
     for (key, assumed) in former {
       guard assumedPods[key]?.node != assumed.node,
         AssignedPod(bound: view[key])?.node != assumed.node
-      else {
-        continue
-      }
+      else { continue }
       changes.recordRemoval(of: assumed.resident, from: assumed.node)
     }
   }

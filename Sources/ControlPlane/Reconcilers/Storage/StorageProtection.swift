@@ -10,7 +10,6 @@ public import ReconcilerKit
 /// Nodes do not start pods whose claim is terminating, so no new user can appear in the meantime.
 public struct StorageProtection: Reconciler {
   public let name = "storage-protection"
-  public let electsLeader = true
   public let collections: [KeyCollection] = [
     .objects(.persistentVolume), .objects(.persistentVolumeClaim), .objects(.pod),
   ]
@@ -68,8 +67,8 @@ public struct StorageProtection: Reconciler {
     }
   }
 
-  /// Removes a finalizer once the view has reached the object's deletion. Before that, a user of
-  /// the object may be missing from the view.
+  /// Removes a finalizer once the cache has reached the object's deletion. Before that, a user of
+  /// the object may be missing from the cache.
   static func planFinalizerRemoval(
     _ object: StoredObject, named finalizer: String, in view: ClusterView
   ) -> ReconcilePlan {
@@ -77,6 +76,6 @@ public struct StorageProtection: Reconciler {
     guard view.syncedRevision >= object.modRevision else {
       return .waiting(for: object.modRevision)
     }
-    return ReconcilePlan([Step([.removingFinalizer(object, named: finalizer)])])
+    return .writing(.removingFinalizer(object, named: finalizer))
   }
 }

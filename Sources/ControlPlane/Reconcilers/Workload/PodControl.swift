@@ -22,7 +22,7 @@ struct PodControl {
   init(of owner: StoredObject) { self.owner = owner }
 
   /// Returns whether pods should be created: not if the owner or its namespace is being deleted. A
-  /// namespace that is missing from the view may still arrive.
+  /// namespace that is missing from the cache may still arrive.
   func canCreatePods(in view: ClusterView) -> Bool {
     let namespace = owner.objectKey.flatMap { view[ObjectKey(.namespace, name: $0.namespace)] }
     return !owner.meta.isBeingDeleted && namespace?.meta.isBeingDeleted != true
@@ -36,8 +36,7 @@ struct PodControl {
 
   /// `message` replaces the event's usual text.
   func deleteStep(_ pod: StoredObject, message: String? = nil) -> Step {
-    makeStepWithEvent(
-      .delete(pod, DeleteOptions()), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
+    makeStepWithEvent(.delete(pod), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
   /// Replaces the steps that would create an object that the owner's selector does not match with
@@ -45,9 +44,7 @@ struct PodControl {
   /// an object would be released and recreated forever.
   func droppingUnselectedCreations(
     _ steps: [Step], by selector: LabelSelector, in view: ClusterView
-  )
-    -> [Step]
-  {
+  ) -> [Step] {
     let selected = steps.filter { step in
       guard case .create(let kind, let object)? = step.intents.first,
         kind == .pod || kind == .controllerRevision
@@ -63,16 +60,14 @@ struct PodControl {
   }
 
   func rejectionEvent(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
-    PlannedEvent(
-      regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
-      message: "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
+    PlannedEvent.warning(
+      owner, creating ? "FailedCreate" : "FailedDelete",
+      "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
   }
 
   private func makeStepWithEvent(_ intent: WriteIntent, _ reason: String, _ message: String) -> Step
   {
-    Step(
-      [intent], guards: [.unchanged(owner)],
-      event: PlannedEvent(regarding: owner, reason: reason, message: message))
+    Step([intent], guards: [.unchanged(owner)], event: .normal(owner, reason, message))
   }
 }
 

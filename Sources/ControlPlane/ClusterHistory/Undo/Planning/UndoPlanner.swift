@@ -44,8 +44,7 @@ struct UndoPlanner {
     plan.forecast = forecast.effects
     plan.predictsFailure =
       forecast.changes.count < writes.count
-      || !readiness.workloads.isDisjoint(
-        with: forecast.problems.compactMap(\.key))
+      || !readiness.workloads.isDisjoint(with: forecast.problems.compactMap(\.key))
   }
 
   private var view: ClusterView { reader.request.view }
@@ -66,7 +65,7 @@ struct UndoPlanner {
     guard !undo.isVersionMissing else {
       return plan.problems.append("\(title): the history does not have its earlier version")
     }
-    // If the history has a newer version than the view, the stored value is unreadable: the view
+    // If the history has a newer version than the cache, the stored value is unreadable: the cache
     // keeps the last readable version.
     if let last = reader.entry(of: key, at: reader.request.revision), last.operation.leavesActive,
       !last.isObserved, last.revision > view[key]?.modRevision ?? 0
@@ -113,9 +112,7 @@ struct UndoPlanner {
   /// Returns the object to write instead of a deleted one, or nil if there is none.
   private mutating func restoredObject(
     _ last: JSONObject, _ undo: ObjectUndo, _ deletion: HistoryIndex.Entry
-  )
-    throws -> JSONObject?
-  {
+  ) throws -> JSONObject? {
     let title = reader.displayName(of: undo.key)
     let restoration = try ObjectRestoration(
       of: last, at: undo.key, deletion: deletion, selection, reader)
@@ -143,11 +140,10 @@ struct UndoPlanner {
   /// deleted claim, which prevents the new claim from binding.
   private mutating func reserveVolume(_ stored: StoredObject, for claim: String) {
     let key = ObjectKey(.persistentVolume, name: stored.meta.name)
-    guard
-      ["get", "update"].allSatisfy({
-        reader.request.allows(AccessAttributes($0, key.kind, in: nil, name: key.name))
-      })
-    else {
+    let mayUpdate = ["get", "update"].allSatisfy {
+      reader.request.allows(AccessAttributes($0, key.kind, in: nil, name: key.name))
+    }
+    guard mayUpdate else {
       return plan.problems.append(
         "\(claim): it stays Pending until an administrator removes spec.claimRef.uid from the "
           + "PersistentVolume \(key.name)")

@@ -8,7 +8,7 @@ public struct AdmissionExpression: Sendable {
   let variables: [Int]
 
   public enum CompileError: Error, Equatable, Sendable {
-    /// The compiler's error message, with the source line and a position marker.
+    /// The compiler's error message, with the source line and the column marked.
     case compilationFailed(String)
     case wrongType(String)
 
@@ -49,9 +49,7 @@ public struct AdmissionExpression: Sendable {
     if case .failure(let compileError) = compiled { compileError } else { nil }
   }
 
-  var expression: CELExpression? {
-    if case .success(let expression) = compiled { expression } else { nil }
-  }
+  var expression: CELExpression? { try? compiled.get() }
 
   var usesAuthorizer: Bool {
     expression?.variables.contains { $0.hasPrefix("authorizer") } ?? false

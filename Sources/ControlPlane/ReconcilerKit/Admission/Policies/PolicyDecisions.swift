@@ -102,23 +102,18 @@ public struct PolicyDecisions {
 
   private static func message(
     of validation: AdmissionPolicy.Validation, _ evaluator: inout ExpressionEvaluator
-  )
-    -> String
-  {
+  ) -> String {
     let staticMessage = trimmed(validation.message)
     let fallback =
       staticMessage.isEmpty
       ? "failed expression: \(trimmed(validation.expression.text))" : staticMessage
-    guard let expression = validation.messageExpression else { return fallback }
-    do {
-      guard case .string(let bytes) = try evaluator.value(of: expression) else { return fallback }
-      let text = trimmed(bytes.text)
-      let isUsable =
-        !text.isEmpty && text.utf8.count <= Limits.messageBytesMax && !text.utf8.contains(0x0A)
-      return isUsable ? text : fallback
-    } catch {
-      return fallback
-    }
+    guard let expression = validation.messageExpression,
+      case .string(let bytes)? = try? evaluator.value(of: expression)
+    else { return fallback }
+    let text = trimmed(bytes.text)
+    let isUsable =
+      !text.isEmpty && text.utf8.count <= Limits.messageBytesMax && !text.utf8.contains(0x0A)
+    return isUsable ? text : fallback
   }
 
   private mutating func addAuditAnnotation(
@@ -166,13 +161,11 @@ public struct PolicyDecisions {
     _ failure: Failure, _ policy: AdmissionPolicy, _ binding: PolicyBinding?
   ) {
     guard firstDenial == nil else { return }
-    firstDenial = (
-      "\(Self.describe(policy, binding)) denied request: \(failure.message)", failure.reason
-    )
+    let text = "\(Self.describe(policy, binding)) denied request: \(failure.message)"
+    firstDenial = (text, failure.reason)
   }
 
   private static func describe(_ policy: AdmissionPolicy, _ binding: PolicyBinding?) -> String {
-    "\(policy.kindName) '\(policy.name)'"
-      + (binding.map { " with binding '\($0.name)'" } ?? "")
+    "\(policy.kindName) '\(policy.name)'" + (binding.map { " with binding '\($0.name)'" } ?? "")
   }
 }
