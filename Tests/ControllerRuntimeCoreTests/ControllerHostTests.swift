@@ -58,7 +58,7 @@ private struct Reaper: Controller {
     #expect(host.nextReconcileTime(now: now) == nil)
   }
 
-  @Test mutating func `reconciles a key again if its plan was dropped`() {
+  @Test mutating func `reconciles a key again if its writes were skipped during earlier writes`() {
     host.handle(.listed([pod("x")]), of: Reaper.pods)
     #expect(run() == ["x"])
     host.handle(.changed(pod("x")), of: Reaper.pods)
@@ -69,7 +69,7 @@ private struct Reaper: Controller {
     #expect(run() == [])
   }
 
-  @Test mutating func `backs off only the subject that failed`() throws {
+  @Test mutating func `backs off only the writes to the object whose write failed`() throws {
     host.handle(.listed([pod("x")]), of: Reaper.pods)
     _ = run()
     finishPlan("x", failure: APIFailure("quota", status: 403))
@@ -79,7 +79,7 @@ private struct Reaper: Controller {
     #expect(run() == ["x"])
   }
 
-  @Test mutating func `runs at most 16 plans at a time, and eventually runs all of them`() {
+  @Test mutating func `writes to at most 16 objects at a time, and eventually to all of them`() {
     host.handle(.listed((0..<40).map { pod("p\($0)") }), of: Reaper.pods)
     var running = run()
     var done: Set<String> = []

@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test(arguments: ["app:1", "team/app:1"])
-  func `a short name is kept as it was typed`(name: String) throws {
+  func `a short image name keeps its path in the cluster registry`(name: String) throws {
     let full = try ClusterRegistry.qualifiedName(for: ImageReference(name))
     #expect(full.description == "registry.keelson-registry.svc/" + name)
     #expect(try ClusterRegistry.qualifiedName(for: full) == full)

@@ -114,7 +114,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
     #expect(try ArchiveIndex.parseEntries(oci: index).map(\.content) == blobs.map { .manifest($0) })
   }
 
-  @Test func `one field may hold several challenges`() {  // RFC 9110 §11.6.1
+  @Test func `one WWW-Authenticate field may contain several challenges`() {  // RFC 9110 §11.6.1
     let all = AuthenticationChallenge.parseAll(
       in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
     #expect(all.map(\.scheme) == ["negotiate", "basic", "bearer"])
@@ -148,7 +148,7 @@ func errorMessage<Value>(_ body: () throws -> Value) -> String {
       errorMessage { try diffIDs(type: "layers+base") }.contains("rootfs.type is layers+base"))
   }
 
-  @Test func `no reader traps on damaged input`() throws {
+  @Test func `no image format parser traps on corrupt input`() throws {
     let readers: [(String, (Bytes) throws -> Void)] = [
       (Self.index, { _ = try ImageManifest.parse($0, for: .host) }),
       (Self.index, { _ = try ArchiveIndex.parseEntries(oci: $0) }),

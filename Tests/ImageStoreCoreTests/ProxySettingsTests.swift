@@ -12,7 +12,7 @@ func proxy(for url: String, _ environment: [String: String]) throws -> HTTPProxy
 
 // The rules are those in the documentation of golang.org/x/net/http/httpproxy.
 @Suite struct `Proxy variables` {
-  @Test func `the scheme selects the variable, and uppercase takes precedence`() throws {
+  @Test func `the URL scheme selects the proxy variable, and uppercase takes precedence`() throws {
     let all = ["HTTP_PROXY": "", "http_proxy": "a:1", "HTTPS_PROXY": "b", "https_proxy": "c"]
     #expect(try proxy(for: "http://r.io", all)?.description == "proxy http://a:1 (http_proxy)")
     #expect(try proxy(for: "https://r.io", all)?.description == "proxy http://b (HTTPS_PROXY)")

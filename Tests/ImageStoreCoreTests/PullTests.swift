@@ -27,7 +27,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     return tried
   }
 
-  @Test func `the failure decides what is tried next`() throws {
+  @Test func `the type of a pull failure decides which endpoint and credential are tried next`() throws {
     let settings = """
       mirrors: {docker.io: {endpoint: [m.test]}}
       configs: {m.test: {auth: {username: node, password: p}}}
@@ -51,7 +51,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   }
 
   // kubernetes.io, "Images", "Interpretation of config.json".
-  @Test func `keys of secrets match as the kubelet matches them`() throws {
+  @Test func `registry keys in pull secrets match images as in the kubelet`() throws {
     let cases = [
       ("*.k.io", "a.k.io/x", true), ("*.k.io", "k.io/x", false), ("*.k.io", "a.b.k.io/x", false),
       ("*-good.*.io", "a-good.k.io/x", true), ("a*b*c.io", "acb.io/x", false),
@@ -91,7 +91,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     }
   }
 
-  @Test func `empty sections are accepted`() throws {
+  @Test func `empty sections in registries.yaml are accepted`() throws {
     let settings = "auths: {}\nmirrors: {r.io: }\nconfigs: {r.io: {auth: {}, tls: {ca_file: ''}}}"
     #expect(try plan("r.io/a", settings).route.credential == nil)
   }
@@ -230,7 +230,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   }
 
   @Test(arguments: [UInt16(206), 400, 403, 416, 501])
-  func `a rejected range is dropped once`(status: UInt16) throws {
+  func `a download whose Range header is rejected is retried once without it`(status: UInt16) throws {
     var fetch = try fetch(after: [])
     _ = fetch.nextRequest(storedBytes: 10)
     _ = try delay(after: (status, [:], ""), &fetch)

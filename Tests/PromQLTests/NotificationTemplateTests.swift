@@ -31,7 +31,7 @@ import Testing
   }
 
   @Test(arguments: [".GroupLabels.Names", #"(stringSlice "alertname" "other")"#])
-  func `Remove drops the given labels`(names: String) throws {
+  func `the template method Remove drops the given labels`(names: String) throws {
     #expect(try expand("{{ (.CommonLabels.Remove \(names)).Names }}") == "[disk]")
   }
 

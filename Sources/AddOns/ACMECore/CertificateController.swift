@@ -24,6 +24,7 @@ public struct CertificateController: Controller {
   private var states: [ObjectKey: OrderState] = [:]
   private var running: Set<ObjectKey> = []
   private var due: [(order: CertificateOrder, state: OrderState)] = []
+  /// The problems of each Secret's order for which Events have been created.
   private var reported: [ObjectKey: [String]] = [:]
 
   private static let runningMax = 4

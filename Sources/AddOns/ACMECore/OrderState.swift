@@ -99,12 +99,11 @@ public struct OrderState: Equatable, Sendable {
   // MARK: - Persistence in the account's Secret
 
   public var write: APIWrite {
-    func jsonNumber(_ value: some BinaryInteger) -> JSONValue { .number(JSONNumber(Int64(value))) }
     let json: JSONValue = [
-      "name": .string(secret.name), "scope": .string(scope), "attempts": jsonNumber(attempts),
-      "validationFailures": jsonNumber(validationFailures), "failure": .optionalString(failure),
-      "lastAttempt": jsonNumber(lastAttempt.milliseconds),
-      "nextAttempt": jsonNumber(nextAttempt.milliseconds), "url": .optionalString(pending?.url),
+      "name": .string(secret.name), "scope": .string(scope), "attempts": .integer(attempts),
+      "validationFailures": .integer(validationFailures), "failure": .optionalString(failure),
+      "lastAttempt": .integer(lastAttempt.milliseconds),
+      "nextAttempt": .integer(nextAttempt.milliseconds), "url": .optionalString(pending?.url),
       "key": .optionalString(pending?.key),
     ]
     return Self.statePatch(.string(Base64.encode(Bytes(json.text()))), for: secret)
@@ -121,7 +120,7 @@ public struct OrderState: Equatable, Sendable {
     let account = ACMENames.account
     return .patch(
       ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name),
-      ["data": .object(JSONObject([.init(name: dataKey(for: secret), value: value)]))])
+      ["data": [dataKey(for: secret): value]])
   }
 
   /// Returns the data key for the state. It uses a checksum, because a Secret's name may be too

@@ -3,7 +3,7 @@ public import KubeClientCore
 
 /// An optional part of a cluster, which `keelson addon` enables and disables.
 ///
-/// To add one, define it in a file of the directory `Catalog` and list it in `AddOn.all`.
+/// Each add-on is defined in a file of the directory `Catalog` and listed in `AddOn.all`.
 public struct AddOn: Sendable {
   public let name: String
   /// The bundle version. It is incremented whenever the bundle changes, so that users can see

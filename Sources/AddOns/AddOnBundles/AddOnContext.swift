@@ -6,7 +6,7 @@ public struct AddOnContext: Sendable {
   public var directory = ""
   /// The process's data directory. It is retained until the user purges the add-on.
   public var dataDirectory = ""
-  /// The path of the process's kubeconfig, which authenticates as `AddOn.user(of:)`.
+  /// The path of the add-on process's kubeconfig, which authenticates as `AddOn.userName(of:)`.
   public var kubeconfig = ""
   /// The directory that contains the API server's `ca.crt`. If the bundle needs them, it also
   /// contains `store-ca.crt` and the certificates and keys named `api`, `store` and `serving`. All

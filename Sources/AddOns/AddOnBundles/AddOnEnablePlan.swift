@@ -14,7 +14,7 @@ public struct AddOnEnablePlan: Sendable {
   fileprivate let healthPath: String?
 
   /// `live` contains the bundle's objects that already exist. Throws if any of them conflicts with
-  /// the add-on, or if the record is from a newer version.
+  /// the add-on, or if a newer version of the add-on is enabled.
   public init(
     _ addOn: AddOn, bundle: AddOnBundle, record: AddOnRecord, live: [ObjectAddress: JSONValue]
   ) throws(AddOnError) {
@@ -27,9 +27,7 @@ public struct AddOnEnablePlan: Sendable {
     pruned = record.objects.filter { !desired.contains(where: $0.isSameObject) }
     var conflicts: [ObjectAddress] = []
     for (address, object) in zip(desired, bundle.objects) {
-      guard live[address]?["metadata"]?["deletionTimestamp"]?.string == nil else {
-        throw .beingDeleted(address)
-      }
+      guard live[address]?.isBeingDeleted != true else { throw .beingDeleted(address) }
       if live[address]?.belongs(to: addOn.name) ?? true {
         applied.append((address, object.labelled(for: addOn.name)))
       } else if address.holdsObjects {

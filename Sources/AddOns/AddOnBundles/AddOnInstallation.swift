@@ -1,8 +1,8 @@
 public import Base
 import JSON
 
-/// The host's record of an add-on that was enabled on it: `D/addons/NAME/addon.json`. It lets the
-/// host start the process and renew the certificates without contacting the cluster.
+/// The content of `addons/NAME/addon.json` in the cluster directory. With this file, a host can
+/// start an add-on's process and renew its certificates without contacting the cluster.
 public struct AddOnInstallation: Hashable, Sendable {
   /// The settings that the user has chosen.
   public var choices: [String: String] = [:]
@@ -28,7 +28,7 @@ public struct AddOnInstallation: Hashable, Sendable {
   public var encoded: Bytes {
     let fields: JSONValue = [
       "format": Self.format, "choices": JSONValue(stringMap: choices),
-      "port": .number(JSONNumber(Int64(port))), "password": .string(password),
+      "port": .integer(port), "password": .string(password),
     ]
     return Bytes(fields.text(.indented) + "\n")
   }

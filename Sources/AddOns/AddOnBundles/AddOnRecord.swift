@@ -54,10 +54,9 @@ public struct AddOnRecord: Hashable, Sendable {
 
   public var configMap: JSONValue {
     let fields: JSONValue = [
-      "format": Self.format, "version": .number(JSONNumber(Int64(version))),
-      "state": .string(state.rawValue), "host": .string(host),
-      "choices": JSONValue(stringMap: choices), "objects": .array(objects.map { $0.makeObject() }),
-      "healthPath": healthPath.map(JSONValue.string) ?? .null,
+      "format": Self.format, "version": .integer(version), "state": .string(state.rawValue),
+      "host": .string(host), "choices": JSONValue(stringMap: choices),
+      "objects": .array(objects.map { $0.makeObject() }), "healthPath": .optionalString(healthPath),
     ]
     return Self.address(of: name).makeObject(["data": ["record": .string(fields.text())]])
       .labelled(for: name)

@@ -13,14 +13,12 @@ public struct AddOnSetting: Sendable {
     let accepts: @Sendable (String) -> Bool
 
     static let duration = ValueFormat(description: "a duration from 1s to 87600h, such as 90m") {
-      text in
-      Duration(goText: text).map { $0 >= .seconds(1) && $0 <= .seconds(87_600 * 3600) } ?? false
+      Duration(goText: $0).map { $0 >= .seconds(1) && $0 <= .seconds(87_600 * 3600) } ?? false
     }
 
     static let size = ValueFormat(description: "a whole number of Mi, Gi or Ti, such as 20Gi") {
-      text in
-      ["Mi", "Gi", "Ti"].contains(text.suffix(2))
-        && (1..<1_000_000).contains(Int(text.dropLast(2)) ?? 0)
+      ["Mi", "Gi", "Ti"].contains($0.suffix(2))
+        && (1..<1_000_000).contains(Int($0.dropLast(2)) ?? 0)
     }
 
     func alsoAccepting(_ word: String) -> ValueFormat {

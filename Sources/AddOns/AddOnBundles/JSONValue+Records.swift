@@ -2,14 +2,12 @@ import Base
 import JSON
 
 extension JSONValue {
-  /// Parses a record and checks its format. `location` identifies the record in the error.
+  /// Parses an add-on's stored state and checks its `format` field. The error names `location`.
   init(record text: Bytes, format: JSONValue, at location: String) throws(AddOnError) {
-    do {
-      try self.init(parsing: text)
-    } catch {
+    guard let fields = try? JSONValue(parsing: text), fields["format"] == format else {
       throw .unreadableRecord(location: location)
     }
-    guard self["format"] == format else { throw .unreadableRecord(location: location) }
+    self = fields
   }
 
   init(stringMap texts: [String: String]) {

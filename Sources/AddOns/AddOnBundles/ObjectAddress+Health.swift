@@ -5,9 +5,7 @@ extension ObjectAddress {
   /// `object` is nil if it does not exist.
   public func unhealthyReason(of object: JSONValue?) -> String? {
     guard let object else { return "\(self) is missing" }
-    guard object["metadata"]?["deletionTimestamp"]?.string == nil else {
-      return "\(self) is being deleted"
-    }
+    guard !object.isBeingDeleted else { return "\(self) is being deleted" }
     switch kind {
     case "Deployment", "StatefulSet": return unhealthyReason(ofWorkload: object)
     case "CustomResourceDefinition":
@@ -20,8 +18,7 @@ extension ObjectAddress {
 
   private func unhealthyReason(ofWorkload object: JSONValue) -> String? {
     func statusInteger(_ field: String) -> Int64 { object["status"]?[field]?.int64 ?? 0 }
-    guard statusInteger("observedGeneration") >= object["metadata"]?["generation"]?.int64 ?? 0,
-      statusInteger("updatedReplicas") == statusInteger("replicas")
+    guard object.isObserved, statusInteger("updatedReplicas") == statusInteger("replicas")
     else { return "\(self) is rolling out" }
     let (ready, desired) = (statusInteger("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
     return ready >= max(1, desired) ? nil : "\(self) has \(ready) of \(desired) pods ready"

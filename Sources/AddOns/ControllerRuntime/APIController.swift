@@ -53,7 +53,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     scheduleReconcile()
   }
 
-  /// Stores the response to a write in the cache, so that the next decision sees it.
+  /// Stores the response to a write in the cache, so that the next reconciliation sees it.
   public func recordWrite(result object: JSONValue) { host.recordWrite(result: object) }
 
   private func handle(_ event: CollectionChange, of collection: FollowedCollection) {

@@ -70,7 +70,7 @@ public struct ControllerCache: Sendable {
     }
   }
 
-  /// Stores or removes an object, unless the view has a later version of it.
+  /// Stores or removes an object, unless the cache has a later version of it.
   private mutating func store(
     _ value: JSONValue, isRemoved: Bool, in collection: FollowedCollection
   ) -> Change? {

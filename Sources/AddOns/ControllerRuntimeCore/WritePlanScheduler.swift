@@ -3,16 +3,16 @@ import ReconcilerKit
 
 /// Decides which of a controller's plans (lists of writes) start now.
 ///
-/// Only one plan runs at a time for each subject, with a backoff after a failure. A plan that
-/// cannot start now is dropped, because it would be stale later, and its key is reconciled again.
+/// For each subject (the object that a plan changes), one plan runs at a time, with a backoff after
+/// a failure. A plan that must wait would be stale, so it is dropped and its key reconciled again.
 struct WritePlanScheduler: Sendable {
-  private var subjects: [WorkKey: [String: State]] = [:]
+  private var subjects: [WorkKey: [String: PlanState]] = [:]
   private var runningCount = 0
   /// The keys with a plan that was dropped because too many were running.
   private var waiting = Deque<WorkKey>()
   private var waitingKeys: Set<WorkKey> = []
 
-  private struct State {
+  private struct PlanState {
     var isRunning = false
     /// Whether a newer plan was dropped while this one was running.
     var isOutdated = false
@@ -34,7 +34,7 @@ struct WritePlanScheduler: Sendable {
       if states[subject]?.isRunning == true {
         states[subject]?.isOutdated = true
       } else if runningCount < Self.runningMax {
-        states[subject, default: State()].isRunning = true
+        states[subject, default: PlanState()].isRunning = true
         runningCount += 1
         started.append(subject)
       } else if waitingKeys.insert(key).inserted {
@@ -55,7 +55,7 @@ struct WritePlanScheduler: Sendable {
     runningCount -= 1
     if hasFailed {
       let delay = Backoff.ofCalls.delay(afterFailures: state.failures + 1, random: &random)
-      subjects[key]?[subject] = State(failures: state.failures + 1, retryTime: now + delay)
+      subjects[key]?[subject] = PlanState(failures: state.failures + 1, retryTime: now + delay)
     }
     if subjects[key]?.isEmpty == true { subjects[key] = nil }
     return hasFailed || state.isOutdated

@@ -15,8 +15,8 @@ struct CredentialVault: Sendable {
 
   private static let entryBytesMax = 32 << 10
 
-  /// Stores the credentials for `seconds`, and counts them against the owner's `SessionQuota`.
-  /// Throws 431 if they are too large.
+  /// Stores the credentials for `seconds`, and counts them against the `SessionQuota` of `owner`,
+  /// which identifies the user. Throws 431 if they are too large.
   func put(
     _ credentials: DashboardCredentials, under secret: String, owner: String, for seconds: Int64
   ) async throws {

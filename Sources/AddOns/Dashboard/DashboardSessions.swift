@@ -37,8 +37,8 @@ struct DashboardSessions: Sendable {
         403, "Forbidden", "a dashboard session cannot create sign-in links; run 'keelson dashboard'"
       )
     }
-    // The secret starts with the owner identifier, so that the session counts against the same
-    // quota as the link.
+    // The secret starts with the user's `SessionQuota` identifier, so that the session counts
+    // against the same quota as the link.
     let owner = try await quota.admittedOwnerID(context.user)
     let secret = owner + Self.newSecret()
     try await links.put(

@@ -23,9 +23,7 @@ actor MemberStatusCache {
     // Query all members concurrently, so that their indexes are comparable.
     let rows = await withTaskGroup(of: JSONValue.self) { group in
       for member in members { group.addTask { await self.statusRow(of: member) } }
-      var rows: [JSONValue] = []
-      for await row in group { rows.append(row) }
-      return rows
+      return await group.reduce(into: [JSONValue]()) { $0.append($1) }
     }
     return ["members": .array(rows)]
   }

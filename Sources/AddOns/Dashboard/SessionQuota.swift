@@ -8,11 +8,11 @@ import StoreClient
 /// neither fill the store nor keep others from signing in.
 ///
 /// Each link and session is counted by a key under `/page/owners/<owner>/`, which has an empty
-/// value and the same lease.
+/// value and the same lease. An owner is one user, or all service accounts of one namespace.
 struct SessionQuota: Sendable {
   let store: StoreClient
 
-  /// The number of hexadecimal digits that identify an owner.
+  /// The number of hexadecimal digits in the identifier of a session's owner.
   static let ownerLength = 16
   private static let prefix = "/page/owners/"
   private static let entriesMax: Int64 = 8192
@@ -40,7 +40,7 @@ struct SessionQuota: Sendable {
     return owner
   }
 
-  /// Returns the key that counts an entry for its owner.
+  /// Returns the store key that counts a sign-in link or a session against the quota of `owner`.
   static func key(owner: String, lease: Int64) -> Bytes { Bytes("\(prefix)\(owner)/\(lease)") }
 
   private func countKeys(_ prefix: String) async throws -> Int64 {

@@ -47,6 +47,7 @@ final class ClusterWatch {
     setWatchedPaths([])
   }
 
+  /// Renders the kube-state-metrics series of the cluster's objects on a worker thread.
   func renderStateMetrics(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
     computeOnWorker(StateMetrics.renderMetrics) { completion(.success(ScrapeResponse($0))) }
   }

@@ -14,7 +14,7 @@ final class SeriesStoreHost {
   private let loop: EventLoop
   private let logger: Logger
 
-  /// The supervisor gives a process 10 s to exit.
+  /// The time limit for the last writes. The supervisor gives a process 10 s to exit.
   private static let closeTimeMax = Duration.seconds(5)
 
   init(_ settings: MonitorSettings, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
@@ -56,12 +56,12 @@ final class SeriesStoreHost {
     }
   }
 
-  /// Calls `body` with the writer, without copying it.
+  /// Calls `body` with the store's `SeriesWriter`, without copying it.
   func withWriter<Result>(_ body: (inout SeriesWriter) -> Result) -> Result {
     body(&host.core.writer)
   }
 
-  /// Query the snapshot on a worker thread, because it reads files.
+  /// Returns a snapshot of the samples. Query it on a worker thread, because it reads files.
   func snapshot() -> StorageSnapshot {
     host.core.snapshot { [disk] path, range throws(DiskError) in
       try disk.read(path, offset: UInt64(range.lowerBound), count: range.count)

@@ -59,7 +59,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Docker Hub has three host names.
+  /// Lowercases a registry host, and maps the three host names of Docker Hub to one.
   static func canonicalHost(registry: String) -> String {
     let host = registry.lowercased()
     return ["index.docker.io", "registry-1.docker.io"].contains(host) ? dockerHub : host

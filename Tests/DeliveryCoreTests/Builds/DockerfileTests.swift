@@ -17,7 +17,7 @@ func planLastStage(of text: String) throws -> StagePlan {
 }
 
 @Suite struct `A Dockerfile` {
-  @Test func `is rejected with an encoding error if it is in UTF-16`() {
+  @Test func `a Dockerfile in UTF-16 is rejected with an encoding error`() {
     let text = String(decoding: [0xFF, 0xFE] + "FROM a".utf8.flatMap { [$0, 0] }, as: UTF8.self)
     let error = #expect(throws: (any Error).self) { try Dockerfile(text) }
     #expect("\(error as Any)".contains("save it as UTF-8"))
@@ -28,7 +28,7 @@ func planLastStage(of text: String) throws -> StagePlan {
     ("#f*b", "arbaz"), ("##f*b", "az"), ("%b*", "foobar"), ("%%b*", "foo"), ("/ba/fo", "fooforbaz"),
     ("//ba/fo", "fooforfoz"), (":+set", "set"),
   ])
-  func `expands variables`(modifier: String, expected: String) throws {
+  func `variables in a Dockerfile are expanded`(modifier: String, expected: String) throws {
     #expect(try planLastStage(of: "ARG A=foobarbaz\nFROM ${A\(modifier)}").base == expected)
   }
 
@@ -36,14 +36,14 @@ func planLastStage(of text: String) throws -> StagePlan {
     "RUN <<END", "COPPY a b", "COPY --unknown a b", "COPY a", "RUN --mount=type=ssh a",
     "ENV A=${B:?}",
   ])
-  func `reports the line number of an error`(line: String) {
+  func `a Dockerfile error reports its line number`(line: String) {
     let failure = #expect(throws: Dockerfile.Failure.self) {
       try planLastStage(of: "FROM a\n\n\(line)\n")
     }
     #expect(failure?.description.hasPrefix("Dockerfile:3: ") == true)
   }
 
-  @Test func `never passes a line break to buildah`() {
+  @Test func `a line break in a Dockerfile value is never passed to buildah`() {
     let verbs = [
       "RUN", "COPY", "ADD", "ENV", "ARG", "LABEL", "WORKDIR", "CMD", "USER", "SHELL", "ONBUILD",
       "FROM",

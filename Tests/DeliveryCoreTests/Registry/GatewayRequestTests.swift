@@ -39,7 +39,7 @@ import Testing
     "PUT /v2/shop/%2e%2e/bank/manifests/1", "PUT /v2/shop//manifests/1", "GET /v2/_catalog",
     "DELETE /v2/shop/web/manifests/sha256:ab", "GET /",
   ])
-  func `all other requests are forbidden`(line: String) {
+  func `requests other than pulls and pushes to the pod's namespace are forbidden`(line: String) {
     #expect(rejectionStatus(of: line, by: review()) == .forbidden)
   }
 

@@ -38,7 +38,7 @@ func digest(_ number: Int) -> ContentDigest {
     #expect(garbage() == [6])
   }
 
-  @Test mutating func `collects a blob only after its push window`() {
+  @Test mutating func `collects an unreferenced blob only after the push-window period has passed`() {
     inventory.blobs[digest(5)] = time(90)
     inventory.blobs[digest(6)] = time(91)
     #expect(garbage() == [1, 2, 3, 4, 5])
@@ -73,7 +73,7 @@ func digest(_ number: Int) -> ContentDigest {
     "", "[]", #"{"schemaVersion":1,"fsLayers":[]}"#,
     #"{"schemaVersion":2,"layers":[{"digest":"sha512:00"}]}"#,
   ])
-  func `fails on a manifest that it cannot parse`(text: String) {
+  func `garbage collection fails on a manifest that it cannot parse`(text: String) {
     #expect(throws: RegistryError.unreadableManifest(digest(1))) {
       try RegistryInventory.references(of: digest(1), in: Bytes(text))
     }

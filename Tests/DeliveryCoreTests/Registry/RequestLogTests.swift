@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test(arguments: ["sha256:", "uploads/1?_state=x&digest=sha256%3A", "uploads/?mount=sha256%3a"])
-  mutating func `protects a blob from the start of its request`(form: String) {
+  mutating func `a blob counts as in use from the start of a request for it`(form: String) {
     let target = "/v2/manifests/blobs/" + form + digest(1).hex
     for byte in line("PUT", target) { receive([byte]) }
     #expect(effects == [.markUsed(digest(1))])
@@ -39,14 +39,14 @@ import Testing
     #expect(!log.isChangingManifest)
   }
 
-  @Test mutating func `is marked incomplete if a request succeeds without a start line`() {
+  @Test mutating func `the log counts as incomplete if a request succeeds without a start line`() {
     receive(line("GET", "/v2/", status: 401))
     #expect(log.isComplete)
     receive(line("GET", "/v2/", status: 200))
     #expect(!log.isComplete)
   }
 
-  @Test mutating func `is parsed correctly again after any corrupt line`() {
+  @Test mutating func `the log is parsed correctly again after any corrupt line`() {
     var random = PRNG(seed: 1)
     let validLine = line("HEAD", "/v2/app/blobs/\(digest(2))")
     for _ in 0..<1000 {

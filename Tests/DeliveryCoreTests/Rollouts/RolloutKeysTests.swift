@@ -36,7 +36,7 @@ import Testing
       changes.flatMap { RolloutController().keysToReconcile(old: $0.old, new: $0.new, in: cache) })
   }
 
-  @Test mutating func `a change produces only the keys of its own application`() {
+  @Test mutating func `an object change queues only the work keys of its own application`() {
     let web = Set(
       [Kind.deployment, .service].map { WorkKey.object(ObjectKey($0, namespace: "a", name: "web")) }
     )

@@ -87,7 +87,7 @@ import Testing
     #expect(progress.rolledBack == "b")
   }
 
-  @Test mutating func `undoes to the last good version, and never to one that was rolled back`() {
+  @Test mutating func `undo restores the last good version, and never one that was rolled back`() {
     grant(.promoteFully)
     supplyPods()
     workload.target = "c"

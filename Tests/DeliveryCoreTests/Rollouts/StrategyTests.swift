@@ -43,7 +43,7 @@ let errorGate =
       #expect(throws: JSONFieldError.self) { try RolloutStrategy(text) }?.path == "strategy" + path)
   }
 
-  @Test func `is either rejected or complete after random byte changes`() {
+  @Test func `a strategy with random byte changes is either rejected or complete`() {
     var random = PRNG(seed: 1)
     let valid = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
     for _ in 0..<3000 {

@@ -36,7 +36,7 @@ import Testing
     #expect(web["volumes"]?.array?.map { $0["source"]?.string } == ["/srv/a/b", #"/mnt/a\b"#])
   }
 
-  @Test func `the shell overrides .env, and environment overrides env_file`() throws {
+  @Test func `process variables override .env, and environment overrides env_file`() throws {
     var directory = ProjectFixture(
       web: "env_file: [.env, {path: none, required: false}]", "environment: [A, B=own]",
       otherFiles: [".env": "A=file\nB=file\nC=file"])

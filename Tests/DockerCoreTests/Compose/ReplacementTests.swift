@@ -43,7 +43,7 @@ private func project(restart: String) throws -> (ProjectTranslation, workload: J
     #expect(found.startWrite.body == workload)
   }
 
-  @Test func `the saved copy is ignored once a workload of any kind exists`() throws {
+  @Test func `a workload saved in a placeholder pod is ignored once any workload exists`() throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let workloads = inventory([pod, try project(restart: "always").workload]).workloads
     #expect(workloads.map(\.address.kind) == ["Deployment"])
@@ -55,7 +55,7 @@ private func project(restart: String) throws -> (ProjectTranslation, workload: J
       ["kind": "Secret", "apiVersion": "v1"], ["metadata": ["namespace": "kube-system"]],
       ["metadata": ["name": "other"]],
     ] as [JSONValue])
-  func `a saved copy of another object is ignored`(change: JSONValue) throws {
+  func `an unrelated object saved in a placeholder pod is ignored`(change: JSONValue) throws {
     let pod = try placeholder(of: project(restart: "'no'").workload)
     let key = "compose.keelson.dev/saved-workload"
     let copy = try JSONValue(parsing: Bytes(#require(pod.annotation(key)))).merging(change)

@@ -70,7 +70,7 @@ import Testing
       ])
   }
 
-  @Test func `a pod of the old version does not meet a goal`() throws {
+  @Test func `a pod of the old version does not end the wait for a service`() throws {
     let (old, new) = (ProjectFixture(web: "expose: [80]"), ProjectFixture(web: "expose: [81]"))
     let goal = try ServiceWaitTarget(
       .healthy, of: new.project().services[0], workload: workload(new))

@@ -33,7 +33,7 @@ import Testing
     #expect(throws: SwarmError.self) { try found.filtered(by: ["colour=red"]) }
   }
 
-  @Test func `a field that rows do not have is an error`() {
+  @Test func `a format that names an unknown field is an error`() {
     #expect(throws: SwarmError.self) { try listing.lines(format: "{{.Nme}}") }
   }
 

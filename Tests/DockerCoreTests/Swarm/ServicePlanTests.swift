@@ -28,7 +28,7 @@ import Testing
     ("", "0", "1"), ("--update-order start-first --update-parallelism 2", "2", "0"),
     ("--update-parallelism 0", "0", "100%"),
   ])
-  mutating func `order and parallelism bound the update`(
+  mutating func `update order and parallelism set the limits of the rolling update`(
     flags: String, surge: String, unavailable: String
   ) throws {
     let bounds = try swarm.run(flags).workload[at: "spec.strategy.rollingUpdate"]
@@ -77,7 +77,7 @@ import Testing
       ])
   }
 
-  @Test mutating func `a record of a later version is rejected`() throws {
+  @Test mutating func `a service annotation with a newer format version is rejected`() throws {
     let text = try swarm.run("").workload.text().replacing(#"version\":1"#, with: #"version\":2"#)
     #expect(throws: SwarmError.unreadableRecord(workload: "swarm/web")) {
       try SwarmService(JSONValue(parsing: Bytes(text)))

@@ -35,7 +35,7 @@ import Testing
     #expect(try rig.call("GET", "/v2/groups/shop/data").status == .ok)
   }
 
-  @Test mutating func `an id belongs to one app or group`() throws {
+  @Test mutating func `an app and a group cannot have the same ID`() throws {
     try rig.call("POST", "/v2/groups", shop)
     #expect(try rig.call("POST", "/v2/groups", shop).status == .conflict)
     #expect(try rig.post(#""id": "/shop/data""#).status == .conflict)

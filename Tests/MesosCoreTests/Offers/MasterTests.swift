@@ -10,7 +10,7 @@ import Testing
 @Suite struct MasterTests {
   private var rig = MasterRig(failoverSeconds: 60)
 
-  @Test mutating func `the reservation and the response wait until the task's pod is created`() {
+  @Test mutating func `ACCEPT keeps the offer's pod and delays its response until the task's pod exists`() {
     rig.call("ACCEPT", rig.acceptBody)
     let writes = rig.reconcile().plans.values.joined().map(\.description)
     #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])
@@ -20,7 +20,7 @@ import Testing
     #expect(rig.pods(in: "keelson-offers").isEmpty)
   }
 
-  @Test mutating func `an offer is rescinded before its reservation expires, and is then invalid`()
+  @Test mutating func `an offer is rescinded before its pod's deadline, and is then invalid`()
   {
     rig.runUntilIdle(after: 28)
     #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 29_000))
@@ -45,7 +45,7 @@ import Testing
     #expect(rig.sentEvents("offers").count == offers)
   }
 
-  @Test mutating func `no reservation is created in the same second as a pending pod`() {
+  @Test mutating func `no offer's pod is created in the same second as a pending pod`() {
     let pod: JSONValue = [
       "metadata": [
         "name": "new", "namespace": "default", "creationTimestamp": "1970-01-01T00:00:00Z",

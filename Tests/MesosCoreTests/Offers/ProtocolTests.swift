@@ -19,14 +19,14 @@ let sampleTask: JSONValue = [
     #expect(RecordIO.encode(["é😀", 1]).text == "20\n\"\\u00e9\\ud83d\\ude00\"1\n1")
   }
 
-  @Test func `an error names the field`() {
+  @Test func `the error for an invalid scheduler call names the field`() {
     let message = "task.resources[0].scalar.value must be a non-negative number"
     #expect(throws: CallError(message)) {
       try spec(["resources": [["name": "mem", "scalar": ["value": -1]]]])
     }
   }
 
-  @Test func `without a shell the first argument is the program's name, except for Docker`() throws
+  @Test func `with shell=false the first argument is the program's name, except for Docker`() throws
   {
     let command: JSONValue = ["shell": false, "value": "/bin/ls", "arguments": ["ls", "-l"]]
     let plain = try spec(["command": command])

@@ -60,7 +60,7 @@ extension TargetDiscovery {
   }
 
   @Test(arguments: [("", 0), ("any: true", 1), ("matchNames: [shop]", 1), ("matchNames: [b]", 0)])
-  func `a monitor selects other namespaces only through its namespaceSelector`(
+  func `a PodMonitor selects other namespaces only through its namespaceSelector`(
     selector: String, count: Int
   ) throws {
     var cluster = try SampleCluster()

@@ -27,7 +27,7 @@ import Testing
       harness.scraper.metadata == ["files": .init(type: "gauge", help: "Open files,\nand a \\.")])
   }
 
-  @Test func `a page with a byte order mark and CRLF line endings is parsed`() throws {
+  @Test func `a response with a byte order mark and CRLF line endings is parsed`() throws {
     harness.scrape("\u{FEFF}# TYPE a counter\r\na 1\r\n\r\n")
     #expect(try harness.values("a") == [1])
     #expect(harness.scraper.metadata["a"]?.type == "counter")
@@ -47,7 +47,7 @@ import Testing
     (#"a{b="1" c="2"} 1"#, .labelsEnd), (#"a{b="1",b="2"} 1"#, .repeatedLabel),
     ("a 1 1.5", .timestamp), ("a 1 NaN", .timestamp), ("a 1 2 3", .lineEnd),
   ])
-  func `an invalid line is reported, and no sample of its page is stored`(
+  func `an invalid line is reported, and no sample of its scrape is stored`(
     line: String, problem: ExpositionSyntaxError
   )
     throws
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func `a mutated page is parsed identically with and without a cache`() {
+  @Test func `a mutated response is parsed identically with and without a cache`() {
     var random = PRNG(seed: 2)
     let characters = Array("{}\"\\,=# \n.e0".utf8) + [0, 0xFF]
     var readCount = 0

@@ -11,7 +11,7 @@ import Testing
     harness = try SeriesStoreHarness()
   }
 
-  @Test func `a crash after any disk operation loses at most one tick's samples`() throws {
+  @Test func `a crash after any disk operation loses at most one log interval's samples`() throws {
     var kills: [(files: [FilePath: [UInt8]], appended: [Labels: [BitExactSample]])] = []
     harness.disk.onChange = { [unowned harness] in kills.append(($0, harness.appended)) }
     harness.scrape(times: 10, every: 1800)

@@ -16,7 +16,7 @@ import Testing
     #expect(counts.reduce(0, +) == 10_000)
   }
 
-  @Test func `owners keep their previous shares, whichever target is scraped first`() {
+  @Test func `namespaces keep their series capacity, whichever target is scraped first`() {
     var shares = SeriesCapacityQuota(capacity: 10_000)
     _ = (
       fill(&shares, for: SeriesCapacityQuota.cluster, upTo: 3000),

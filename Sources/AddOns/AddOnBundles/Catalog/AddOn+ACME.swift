@@ -14,15 +14,13 @@ extension AddOn {
         format: .init(description: "an https:// URL") { $0.hasPrefix(bytes: "https://") }),
       AddOnSetting(
         name: "email", defaultValue: "none", help: "contact address of the ACME account",
-        format: AddOnSetting.ValueFormat(description: "an email address") {
-          $0.split(byte: "@").count == 2
-        }.alsoAccepting("none")),
+        format: .init(description: "an email address") { $0.split(byte: "@").count == 2 }
+          .alsoAccepting("none")),
       AddOnSetting(
         name: "ca-file", defaultValue: "none",
         help: "CA certificates that verify a private ACME server",
-        format: AddOnSetting.ValueFormat(description: "an absolute path") {
-          $0.hasPrefix(bytes: "/")
-        }.alsoAccepting("none")),
+        format: .init(description: "an absolute path") { $0.hasPrefix(bytes: "/") }
+          .alsoAccepting("none")),
     ]
   ) { context in
     let account = ACMENames.account

@@ -110,7 +110,7 @@ private struct MonitoringBundle {
     return slice.makeObject([
       "metadata": ["labels": ["kubernetes.io/service-name": "prometheus"]], "addressType": "IPv4",
       "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
-      "ports": [["name": "web", "port": .number(JSONNumber(Int64(context.port)))]],
+      "ports": [["name": "web", "port": .integer(context.port)]],
     ])
   }
 
@@ -131,15 +131,9 @@ private struct MonitoringBundle {
         "metadata": ["annotations": ["kubernetes.io/service-account.name": .string(name)]],
         "type": "kubernetes.io/service-account-token",
       ]),
-      ObjectAddress("rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: name)
-        .makeObject([
-          "roleRef": [
-            "apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "metrics-reader",
-          ],
-          "subjects": [
-            ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]
-          ],
-        ]),
+      RBAC.binding(
+        name, in: namespace, to: "metrics-reader",
+        for: ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]),
     ]
   }
 
@@ -150,23 +144,16 @@ private struct MonitoringBundle {
     ]
     let reader = ObjectAddress(
       "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
-    let group: JSONValue = "rbac.authorization.k8s.io"
-    let autoscaler = ObjectAddress(
-      "rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: "autoscaler")
+    let autoscaler = RBAC.user("system:kube-controller-manager")
     return RBAC.roleAndBinding(of: "monitoring", rules) + [
       reader.makeObject(["rules": [readRule]]),
-      autoscaler.makeObject([
-        "roleRef": ["apiGroup": group, "kind": "Role", "name": "metrics-reader"],
-        "subjects": [
-          ["apiGroup": group, "kind": "User", "name": "system:kube-controller-manager"]
-        ],
-      ]),
+      RBAC.binding("autoscaler", in: namespace, to: reader.name, for: autoscaler),
     ]
   }
 
   private var rules: JSONValue {
     func watchRule(_ group: JSONValue, _ resources: JSONValue) -> JSONValue {
-      ["apiGroups": [group], "resources": resources, "verbs": ["list", "watch"]]
+      RBAC.rule(group, resources, ["list", "watch"])
     }
     return [
       watchRule("", ["nodes", "namespaces", "pods", "services"]),
@@ -178,8 +165,7 @@ private struct MonitoringBundle {
       watchRule("autoscaling", ["horizontalpodautoscalers"]),
       watchRule("policy", ["poddisruptionbudgets"]),
       watchRule("batch", ["jobs", "cronjobs"]), watchRule(.string(MonitoringKinds.group), ["*"]),
-      ["apiGroups": [""], "resources": ["nodes/proxy"], "verbs": ["get"]],
-      ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
+      RBAC.rule("", ["nodes/proxy"], ["get"]), RBAC.rule("", ["events"], ["create"]),
       RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
       RBAC.rule("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
       ["nonResourceURLs": ["/metrics"], "verbs": ["get"]],

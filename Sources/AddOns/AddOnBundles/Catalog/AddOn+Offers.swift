@@ -21,9 +21,7 @@ private struct OffersBundle {
 
   private let systemNamespace = OfferNames.ownNamespace
   private let taskNamespace = OfferNames.taskNamespace
-  private let podRule: JSONValue = [
-    "apiGroups": [""], "resources": ["pods"], "verbs": ["create", "delete"],
-  ]
+  private let podRule = RBAC.rule("", ["pods"], ["create", "delete"])
 
   var bundle: AddOnBundle {
     let server = AddOnServerBundleParts(addOn: "offers", context: context)
@@ -57,13 +55,9 @@ private struct OffersBundle {
   }
 
   private var rbacObjects: [JSONValue] {
-    let readRule: JSONValue = [
-      "apiGroups": [""], "resources": ["namespaces", "nodes", "pods"], "verbs": ["list", "watch"],
-    ]
-    let configMapRule: JSONValue = [
-      "apiGroups": [""], "resources": ["configmaps"],
-      "verbs": ["list", "watch", "create", "patch", "delete"],
-    ]
+    let readRule = RBAC.rule("", ["namespaces", "nodes", "pods"], ["list", "watch"])
+    let configMapRule = RBAC.rule(
+      "", ["configmaps"], ["list", "watch", "create", "patch", "delete"])
     return RBAC.roleAndBinding(of: "offers", [readRule])
       + RBAC.roleAndBinding(of: "offers", in: systemNamespace, [podRule, configMapRule])
       + RBAC.roleAndBinding(of: "offers", in: taskNamespace, [podRule])

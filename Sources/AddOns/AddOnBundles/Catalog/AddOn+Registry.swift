@@ -81,9 +81,9 @@ private struct RegistryBundle {
 
   private var service: JSONValue {
     let ports: JSONValue = [
-      ["name": "https", "port": 443, "targetPort": jsonNumber(RegistryServerRole.writer.port)],
-      ["name": "pull", "port": jsonNumber(RegistryServerRole.reader.port)],
-      ["name": "control", "port": jsonNumber(RegistryServerRole.controlPort)],
+      ["name": "https", "port": 443, "targetPort": .integer(RegistryServerRole.writer.port)],
+      ["name": "pull", "port": .integer(RegistryServerRole.reader.port)],
+      ["name": "control", "port": .integer(RegistryServerRole.controlPort)],
     ]
     return registryObjectAddress("v1", "Service").makeObject([
       "spec": ["clusterIP": .string(ClusterRegistry.address), "selector": labels, "ports": ports]
@@ -134,12 +134,12 @@ private struct RegistryBundle {
     let command = [context.image.keelson, "registry", "serve"] + flags
     return [
       "name": "registry", "image": .string(context.image.name), "imagePullPolicy": "Never",
-      "command": .array(command.map(JSONValue.string)),
+      "command": .stringArray(command),
       "resources": ["requests": ["cpu": "10m", "memory": "64Mi"]],
       // Use only a startup probe, because a periodic probe would fail while garbage collection
       // pauses the writer process.
       "startupProbe": [
-        "httpGet": ["scheme": "HTTPS", "port": jsonNumber(RegistryServerRole.writer.port)],
+        "httpGet": ["scheme": "HTTPS", "port": .integer(RegistryServerRole.writer.port)],
         "periodSeconds": 1, "failureThreshold": 600,
       ],
       "securityContext": [
@@ -154,6 +154,4 @@ private struct RegistryBundle {
       ],
     ]
   }
-
-  private func jsonNumber(_ port: UInt16) -> JSONValue { .number(JSONNumber(Int64(port))) }
 }

@@ -40,10 +40,9 @@ private enum RolloutBundleParts: OpenAPISchemaBuilding {
   }
 
   private static let columns: JSONValue = [
-    ["name": "Phase", "type": "string", "jsonPath": ".status.phase"],
-    ["name": "Available", "type": "integer", "jsonPath": ".status.availableReplicas"],
-    ["name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"],
-    ["name": "Message", "type": "string", "jsonPath": ".status.message"],
+    printerColumn("Phase", ".status.phase"),
+    ["name": "Available", "type": "integer", "jsonPath": ".status.availableReplicas"], ageColumn,
+    printerColumn("Message", ".status.message"),
   ]
 
   /// The resources that users may access. They include the status subresource, because editors
@@ -52,15 +51,14 @@ private enum RolloutBundleParts: OpenAPISchemaBuilding {
 
   static var rules: JSONValue {
     func watchRule(_ group: JSONValue, _ resource: JSONValue, and verbs: [JSONValue]) -> JSONValue {
-      ["apiGroups": [group], "resources": [resource], "verbs": .array(["list", "watch"] + verbs)]
+      RBAC.rule(group, [resource], .array(["list", "watch"] + verbs))
     }
     return [
       RBAC.rule(
         "keelson.dev", resources, ["get", "list", "watch", "create", "update", "patch", "delete"]),
       watchRule("apps", "deployments", and: ["create", "patch"]),
       watchRule("apps", "replicasets", and: []), watchRule("", "services", and: ["patch"]),
-      watchRule("batch", "jobs", and: ["create", "delete"]),
-      ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
+      watchRule("batch", "jobs", and: ["create", "delete"]), RBAC.rule("", ["events"], ["create"]),
       [
         "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
         "verbs": ["get"],

@@ -22,14 +22,9 @@ struct AddOnServerBundleParts {
 
   /// The RBAC objects that let the process create TokenReviews and SubjectAccessReviews.
   var objects: [JSONValue] {
-    let (group, user) = ("rbac.authorization.k8s.io", AddOn.userName(of: addOn))
+    let user = AddOn.userName(of: addOn)
     return [
-      ObjectAddress(group + "/v1", "ClusterRoleBinding", name: user + ":reviews").makeObject([
-        "roleRef": [
-          "apiGroup": .string(group), "kind": "ClusterRole", "name": "system:auth-delegator",
-        ],
-        "subjects": [["apiGroup": .string(group), "kind": "User", "name": .string(user)]],
-      ])
+      RBAC.binding(user + ":reviews", in: nil, to: "system:auth-delegator", for: RBAC.user(user))
     ]
   }
 

@@ -6,9 +6,8 @@ import ReconcilerKit
 /// so that the reconciler can reject these fields instead of the API server silently pruning them.
 enum GatewayKinds: OpenAPISchemaBuilding {
   static var definitions: [JSONValue] {
-    let hostnames = printerColumn("Hostnames", ".spec.hostnames")
     let routeColumns = [
-      hostnames,
+      printerColumn("Hostnames", ".spec.hostnames"),
       printerColumn("Accepted", #".status.parents[*].conditions[?(@.type=="Accepted")].status"#),
     ]
     let gatewayColumns = [
@@ -36,11 +35,10 @@ enum GatewayKinds: OpenAPISchemaBuilding {
   private static func customResourceDefinition(
     _ kind: String, _ shortNames: JSONValue, _ spec: JSONValue, _ columns: [JSONValue]
   ) -> JSONValue {
-    let age: JSONValue = ["name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"]
     let definition = CustomKind(
       group: GatewayAPI.group, kind: kind, shortNames: shortNames, categories: ["gateway-api"],
       spec: spec, status: columns.isEmpty ? .none : .some(openObjectSchema()),
-      extraFields: ["additionalPrinterColumns": .array(columns + [age])]
+      extraFields: ["additionalPrinterColumns": .array(columns + [ageColumn])]
     ).definition
     // Use the same storage versions as upstream, so that the upstream definitions can replace
     // these.

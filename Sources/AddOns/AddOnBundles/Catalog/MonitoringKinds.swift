@@ -82,9 +82,7 @@ enum MonitoringKinds: OpenAPISchemaBuilding {
       "receiver": text, "groupBy": listSchema(of: text), "matchers": listSchema(of: matcher),
       "repeatInterval": text, "routes": listSchema(of: openObjectSchema(["receiver": text])),
     ])
-    let webhook = openObjectSchema([
-      "url": text, "sendResolved": boolean, "maxAlerts": ["type": "integer"],
-    ])
+    let webhook = openObjectSchema(["url": text, "sendResolved": boolean, "maxAlerts": integer])
     let receiver = openObjectSchema(
       ["name": text, "webhookConfigs": listSchema(of: webhook)], required: ["name"])
     return openObjectSchema(["route": route, "receivers": listSchema(of: receiver)])

@@ -8,16 +8,19 @@ extension OpenAPISchemaBuilding {
   static var boolean: JSONValue { ["type": "boolean"] }
   static var integer: JSONValue { ["type": "integer"] }
 
-  /// kubectl rejects fields that the schema does not list.
+  static var ageColumn: JSONValue {
+    ["name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"]
+  }
+
+  /// Returns the schema of an object in which kubectl rejects fields other than `properties`.
   static func objectSchema(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {
     ["type": "object", "properties": properties, "required": required]
   }
 
   static func openObjectSchema(_ properties: JSONValue = [:], required: JSONValue = []) -> JSONValue
   {
-    JSONMergePatch.apply(
-      ["x-kubernetes-preserve-unknown-fields": true],
-      to: objectSchema(properties, required: required))
+    objectSchema(properties, required: required)
+      .merging(["x-kubernetes-preserve-unknown-fields": true])
   }
 
   /// Returns a `kubectl get` column that shows the string at this JSONPath.

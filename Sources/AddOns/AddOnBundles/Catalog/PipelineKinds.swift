@@ -101,8 +101,7 @@ enum PipelineKinds: OpenAPISchemaBuilding {
     return [
       "schema": ["openAPIV3Schema": ["properties": ["metadata": metadata]]],
       "additionalPrinterColumns": [
-        firstColumn, printerColumn("Phase", ".status.phase"),
-        printerColumn("Age", ".metadata.creationTimestamp").merging(["type": "date"]),
+        firstColumn, printerColumn("Phase", ".status.phase"), ageColumn,
         printerColumn("Message", ".status.message"),
       ],
     ]

@@ -14,10 +14,12 @@ enum RBAC {
   static func roleAndBinding(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
     -> [JSONValue]
   {
-    let user = AddOn.userName(of: addOn)
-    return roleAndBinding(
-      user, in: namespace, rules,
-      for: ["apiGroup": .string(group), "kind": "User", "name": .string(user)])
+    let name = AddOn.userName(of: addOn)
+    return roleAndBinding(name, in: namespace, rules, for: user(name))
+  }
+
+  static func user(_ name: String) -> JSONValue {
+    ["apiGroup": .string(group), "kind": "User", "name": .string(name)]
   }
 
   static func serviceAccountWithRole(_ name: String, in namespace: String, _ rules: JSONValue)
@@ -35,15 +37,22 @@ enum RBAC {
     _ name: String, in namespace: String?, _ rules: JSONValue, for subject: JSONValue
   ) -> [JSONValue] {
     let kind = namespace == nil ? "ClusterRole" : "Role"
+    let role = ObjectAddress(group + "/v1", kind, namespace: namespace, name: name)
     return [
-      ObjectAddress(group + "/v1", kind, namespace: namespace, name: name).makeObject([
-        "rules": rules
-      ]),
-      ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name).makeObject([
-        "roleRef": ["apiGroup": .string(group), "kind": .string(kind), "name": .string(name)],
-        "subjects": [subject],
-      ]),
+      role.makeObject(["rules": rules]), binding(name, in: namespace, to: name, for: subject),
     ]
+  }
+
+  /// Returns a RoleBinding or, without a namespace, a ClusterRoleBinding.
+  static func binding(
+    _ name: String, in namespace: String?, to role: String, for subject: JSONValue
+  ) -> JSONValue {
+    let kind = namespace == nil ? "ClusterRole" : "Role"
+    let address = ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name)
+    return address.makeObject([
+      "roleRef": ["apiGroup": .string(group), "kind": .string(kind), "name": .string(role)],
+      "subjects": [subject],
+    ])
   }
 
   /// Returns ClusterRoles that aggregate an add-on's resources into the built-in roles `view` and

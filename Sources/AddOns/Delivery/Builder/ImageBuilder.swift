@@ -95,7 +95,7 @@ public final class ImageBuilder {
 
   private func configuration(of image: String) throws -> JSONValue {
     if image == "scratch" { return [:] }
-    let details = try ToolRunner.output(of: cache.buildah + ["inspect", "--type=image", image])
+    let details = try cache.runBuildah("inspect", "--type=image", image)
     return try JSONValue(parsing: Bytes(details)).at("Docker", "config")
   }
 
@@ -106,18 +106,13 @@ public final class ImageBuilder {
   /// Returns a copy of a base image without its `VOLUME` paths, because the stage declares volumes
   /// only after all other steps.
   private func removingVolumes(from base: String, _ configuration: JSONValue) throws -> String {
-    guard
-      configuration["Volumes"]?.object?.isEmpty == false
-    else { return base }
+    guard configuration["Volumes"]?.object?.isEmpty == false else { return base }
     return try cache.image(for: [base]) {
-      let container = try ToolRunner.output(
-        of: cache.buildah + ["from", "--pull-never", "--format=docker", base])
+      let container = try cache.runBuildah("from", "--pull-never", "--format=docker", base)
       try ToolRunner.run(cache.buildah + ["config", "--volume=-", container])
-      return try ToolRunner.output(
-        of: cache.buildah + [
-          "commit", "--quiet", "--format=docker", "--omit-history", "--identity-label=false",
-          container,
-        ])
+      return try cache.runBuildah(
+        "commit", "--quiet", "--format=docker", "--omit-history", "--identity-label=false",
+        container)
     }.id
   }
 
@@ -125,10 +120,8 @@ public final class ImageBuilder {
     if let id = name == "scratch" ? name : pulled[[name, platform]] { return id }
     report("FROM \(name)")
     _ = try ImageReference(name)
-    let id = try ToolRunner.output(
-      of: registryCommand("pull") + (platform.map { ["--platform=\($0)"] } ?? []) + [
-        "--policy=always", name,
-      ])
+    let flags = platform.map { ["--platform=\($0)"] } ?? []
+    let id = try ToolRunner.output(of: registryCommand("pull") + flags + ["--policy=always", name])
     pulled[[name, platform]] = id
     return id
   }
@@ -151,11 +144,8 @@ public final class ImageBuilder {
       ])
     }
     let login = Base64.encode(Bytes("pod:" + (try Files.read("/registry/token").text)))
-    try Files.replace(
-      Self.authFile,
-      with: Bytes(
-        configuration.merging(["auths": [BuildToolsImage.gateway: ["auth": .string(login)]]]).text()
-      ))
+    let gatewayLogin: JSONValue = ["auths": [BuildToolsImage.gateway: ["auth": .string(login)]]]
+    try Files.replace(Self.authFile, with: Bytes(configuration.merging(gatewayLogin).text()))
     return cache.buildah + [
       verb, "--quiet", "--authfile=\(Self.authFile)", "--cert-dir=/tmp/certificates",
     ]

@@ -71,9 +71,14 @@ final class LayerCache {
     return (id, false)
   }
 
-  /// Makes the files durable, and marks them as complete.
+  /// Runs buildah on this cache's storage, and returns its standard output.
+  func runBuildah(_ arguments: String...) throws -> String {
+    try ToolRunner.output(of: buildah + arguments)
+  }
+
+  /// Flushes the cache's files to disk, and marks them as complete.
   func close() throws {
-    _ = try ToolRunner.output(of: buildah + ["rm", "--all"])
+    _ = try runBuildah("rm", "--all")
     try Files.syncFileSystem(of: path)
     try Files.remove(path + "/busy")
   }

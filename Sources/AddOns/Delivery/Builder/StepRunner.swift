@@ -2,7 +2,7 @@ import Base
 import DeliveryCore
 import Linux
 
-/// Runs one step as a Dockerfile of its own, unless the cache has its result.
+/// Builds one image layer from a generated Dockerfile, unless `LayerCache` has that layer.
 ///
 /// buildah 1.28's own cache is not used: it misses changes of bind mounts and of `--chown`, and it
 /// needs a layer history, which many base images lack.
@@ -77,12 +77,8 @@ struct StepRunner {
     try Files.removeTree(Self.staging)
     try Files.makeDirectory(Self.staging, mode: 0o755)
     for (index, mount) in binds {
-      let container = try mount["from"].map {
-        try ToolRunner.output(of: cache.buildah + ["from", "--pull-never", $0])
-      }
-      let root =
-        try container.map { try ToolRunner.output(of: cache.buildah + ["mount", $0]) }
-        ?? context.root
+      let container = try mount["from"].map { try cache.runBuildah("from", "--pull-never", $0) }
+      let root = try container.map { try cache.runBuildah("mount", $0) } ?? context.root
       try ToolRunner.run([
         "cp", "-aH", "\(root)/\(mount["source"] ?? "")", "\(Self.staging)/\(index)",
       ])
@@ -163,14 +159,12 @@ struct StepRunner {
     guard copy.needsSelection else { return try buildImage([copy.instruction(copying: paths)]) }
     // Copy the selected files into a temporary image, because only a copy from an image preserves
     // file owners.
-    let containers = try [from, "scratch"].map {
-      try ToolRunner.output(of: cache.buildah + ["from", "--pull-never", $0])
-    }
-    let roots = try containers.map { try ToolRunner.output(of: cache.buildah + ["mount", $0]) }
+    let containers = try [from, "scratch"].map { try cache.runBuildah("from", "--pull-never", $0) }
+    let roots = try containers.map { try cache.runBuildah("mount", $0) }
     let selected = try SourceTree(root: roots[0]).select(paths, for: copy, into: roots[1])
     if let mode = copy.symbolicMode { try ToolRunner.run(["chmod", "-R", "--", mode, roots[1]]) }
     var plain = copy
-    plain.from = try ToolRunner.output(of: cache.buildah + ["commit", "--quiet", containers[1]])
+    plain.from = try cache.runBuildah("commit", "--quiet", containers[1])
     return try buildImage([plain.instruction(copying: selected)])
   }
 
@@ -183,15 +177,12 @@ struct StepRunner {
     let sources = try paths.flatMap(context.matchingPaths).map { "\(context.root)/\($0)" }
     let files = sources.filter { (try? Files.status($0).kind) == .file }
     guard !files.isEmpty else { return nil }
-    let container = try ToolRunner.output(of: cache.buildah + ["from", "scratch"])
+    let container = try cache.runBuildah("from", "scratch")
     try ToolRunner.run(cache.buildah + ["add", "--quiet", container] + sources + ["/"])
-    let names = try Files.list(ToolRunner.output(of: cache.buildah + ["mount", container]))
-    if Set(names).isSuperset(
-      of: files.compactMap { BuildContextPath.normalizedComponents(of: $0).last })
-    {
-      return nil
-    }
-    return try ToolRunner.output(of: cache.buildah + ["commit", "--quiet", container])
+    let names = try Files.list(cache.runBuildah("mount", container))
+    let sourceNames = files.compactMap { BuildContextPath.normalizedComponents(of: $0).last }
+    if Set(names).isSuperset(of: sourceNames) { return nil }
+    return try cache.runBuildah("commit", "--quiet", container)
   }
 
   private func buildCopyLayer(_ copy: BuildStep.CopyInstruction, staged paths: [String]) throws

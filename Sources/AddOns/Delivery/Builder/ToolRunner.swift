@@ -1,7 +1,7 @@
 import Base
 import Linux
 
-/// Runs the programs of the toolbox image, such as buildah, in a build pod.
+/// Runs the programs of `BuildToolsImage`, such as buildah, in a build pod.
 enum ToolRunner {
   struct ExitError: Error, CustomStringConvertible {
     let code: Int32

@@ -44,15 +44,14 @@ extension APIClient {
     throw BuildFailure("failed to build \(context.directory): \(reason)")
   }
 
-  /// Reads the ConfigMap that describes the toolbox image. Throws if the add-on `pipelines` is not
-  /// enabled.
+  /// Reads the ConfigMap of `BuildToolsImage`. Throws if the add-on `pipelines` is not enabled.
   public func fetchToolbox() async throws -> BuildToolsImage {
     do {
       if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) {
         return found
       }
     } catch {
-      // The permission to read the toolbox exists only while the add-on is enabled.
+      // The permission to read this ConfigMap exists only while the add-on is enabled.
       guard error.status == 403 else { throw error }
     }
     throw BuildFailure(

@@ -31,7 +31,7 @@ final class RegistryAdminServer: PlainHTTPDelegate {
       return respond(.forbidden, "only the group system:masters may use this port", on: stream)
     }
     guard request.method == "POST", request.path == "/collect" else {
-      return respond(.notFound, "this port is only for 'keelson registry collect'", on: stream)
+      return respond(.notFound, grpcRejectionMessage, on: stream)
     }
     collector.collect { [self] outcome in
       switch outcome {

@@ -11,8 +11,7 @@ extension RegistryStorage {
   /// always complete.
   private static let manifestBytesMax: UInt64 = 4 << 20
 
-  /// Repairs the incomplete files of a killed writer, and returns their paths. No writer may be
-  /// running.
+  /// Repairs incomplete files, and returns their paths. No process may be writing to the storage.
   func repair() throws -> [String] {
     let links = try linkDirectories().filter { Files.exists($0.link) }
     var torn = try links.filter { try isEmpty($0.link) }.map { ($0.link, $0.digest) }

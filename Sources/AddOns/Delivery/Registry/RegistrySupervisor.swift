@@ -4,8 +4,8 @@ public import EventLoop
 import JSON
 import Linux
 
-/// The init process of the registry's container. It runs the reader and the writer, restarts them
-/// when their certificate is renewed, and collects garbage.
+/// The init process of the registry's container. It runs docker-registry once for pulls and once
+/// for pushes, restarts both when their certificate is renewed, and collects garbage.
 public final class RegistrySupervisor {
   private let loop: EventLoop
   private let logger: Logger
@@ -135,10 +135,6 @@ public final class RegistrySupervisor {
   }
 
   private func runOrStopOnFailure(_ work: () throws -> Void) {
-    do {
-      try work()
-    } catch {
-      failure = error
-    }
+    do { try work() } catch { failure = error }
   }
 }

@@ -16,7 +16,7 @@ public struct BuildSpec: Hashable, Sendable {
     self.repository = repository
   }
 
-  /// The rules are those for the keys of a Secret.
+  /// Returns whether the text is a valid build secret ID, by the rules for the keys of a Secret.
   public static func isSecretID(_ text: String) -> Bool {
     text.contains { $0 != "." }
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }

@@ -33,13 +33,9 @@ extension BuildToolsImage {
   public func builderContainer(of spec: BuildSpec, directory: String = ".", namespace: String)
     -> JSONValue
   {
-    let variables = [
-      "KEELSON": program ?? "", "REGISTRIES": registries,
-    ]
-    let flags =
-      spec.builderFlags(namespace: namespace) + [
-        "--context=\(StepJob.sourceDirectory)/\(directory)"
-      ]
+    let variables = ["KEELSON": program ?? "", "REGISTRIES": registries]
+    let context = "--context=\(StepJob.sourceDirectory)/\(directory)"
+    let flags = spec.builderFlags(namespace: namespace) + [context]
     let builder = scriptContainer(
       "build", script: Self.buildScript, variables: variables,
       volumes: [.work, .layers, .registry, .secrets, .logins])

@@ -22,7 +22,7 @@ public struct BuildToolsImage: Hashable, Sendable {
     "v1", "ConfigMap", namespace: namespace, name: "toolbox")
   /// The host name of the Service through which Jobs reach the registry.
   public static let gateway = "gateway.\(namespace).svc"
-  /// The label on all Jobs and pods that run the toolbox. Its value is the step name.
+  /// The label on all Jobs and pods that run this image. Its value is the task, such as `build`.
   public static let label = "keelson.dev/pipeline-step"
 
   public init(image: String, nodes: [String], mirror: String?, program: String?) {

@@ -61,8 +61,7 @@ public struct StepJob: Sendable {
   private func podSpec(on nodes: [String]) -> JSONValue {
     let all = containers.map { $0.merging(["terminationMessagePolicy": "FallbackToLogsOnError"]) }
     let hasToolbox: JSONValue = [
-      "key": "kubernetes.io/hostname", "operator": "In",
-      "values": .array(nodes.map(JSONValue.string)),
+      "key": "kubernetes.io/hostname", "operator": "In", "values": .stringArray(nodes),
     ]
     let terms: JSONValue = ["nodeSelectorTerms": [["matchExpressions": [hasToolbox]]]]
     return [
@@ -85,14 +84,12 @@ public struct StepJob: Sendable {
   }
 
   private func volumeSource(of volume: Volume) -> JSONValue {
+    let empty: JSONValue = ["emptyDir": [:]]
     switch volume {
-    case .work: return ["emptyDir": [:]]
+    case .work: return empty
     case .layers:
-      return cacheClaim.map { ["persistentVolumeClaim": ["claimName": .string($0)]] } ?? [
-        "emptyDir": [:]
-      ]
-    case .secrets:
-      return buildSecret.map { ["secret": ["secretName": .string($0)]] } ?? ["emptyDir": [:]]
+      return cacheClaim.map { ["persistentVolumeClaim": ["claimName": .string($0)]] } ?? empty
+    case .secrets: return buildSecret.map { ["secret": ["secretName": .string($0)]] } ?? empty
     case .logins:
       let sources = pullSecrets.enumerated().map { index, name -> JSONValue in
         let items: JSONValue = [
@@ -101,9 +98,9 @@ public struct StepJob: Sendable {
         ]
         return ["secret": ["name": .string(name), "optional": true, "items": items]]
       }
-      return sources.isEmpty ? ["emptyDir": [:]] : ["projected": ["sources": .array(sources)]]
+      return sources.isEmpty ? empty : ["projected": ["sources": .array(sources)]]
     case .git:
-      guard let gitSecret else { return ["emptyDir": [:]] }
+      guard let gitSecret else { return empty }
       // ssh rejects a key that other users can read.
       return ["secret": ["secretName": .string(gitSecret), "defaultMode": 0o400]]
     case .registry:

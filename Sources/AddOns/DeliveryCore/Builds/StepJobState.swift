@@ -3,9 +3,9 @@ public import JSON
 import KubeClientCore
 import Objects
 
-/// The progress or result of a step.
+/// The progress or result of a pipeline Job, an approval or a deployment.
 public enum StepOutcome: Hashable, Sendable {
-  /// The step is running. `waitingFor` is the reason if it is blocked.
+  /// The work is in progress. `waitingFor` is the reason if it is blocked.
   case running(waitingFor: String?)
   case succeeded
   case failed(reason: String, lastLines: String? = nil)

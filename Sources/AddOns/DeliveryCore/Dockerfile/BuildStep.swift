@@ -2,7 +2,7 @@ import Base
 import JSON
 import KubeClientCore
 
-/// The part of a stage that creates one layer. Its variables are expanded.
+/// The instructions of a Dockerfile stage that create one layer, with their variables expanded.
 public struct BuildStep: Sendable {
   public let line: Int
   /// The instruction as written, for the log.

@@ -3,7 +3,7 @@ import ImageStoreCore
 public import JSON
 import KubeClientCore
 
-/// Turns one stage into steps in the syntax that Debian 12's buildah 1.28 accepts.
+/// Converts a Dockerfile stage to `BuildStep`s in the syntax that Debian 12's buildah 1.28 accepts.
 public struct StagePlan: Sendable {
   /// The image or stage after `FROM`.
   public private(set) var base = ""

@@ -3,7 +3,7 @@ import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 
-/// The next writes for one pipeline: its watcher, a release of each new commit, and its status.
+/// The next writes for one pipeline: its watcher Job, a Release of each new commit, and its status.
 ///
 /// The watcher is a Job that exits when it sees a new commit, so it needs no API permissions to
 /// report it. A new watcher then replaces it.
@@ -14,15 +14,15 @@ struct PipelinePlan {
   private let releases: [Release]
   private var watch: WatcherStatus
 
-  /// The part of the status that persists from one watcher to the next.
+  /// The part of the status that persists from one Job that polls the repository to the next.
   private struct WatcherStatus {
-    /// The sequence number of the current watcher, which is part of its name.
+    /// The sequence number of the current polling Job, which is part of its name.
     var round: Int64
     var commit: String?
     var failure: String?
   }
 
-  /// The minimum interval between the starts of consecutively failing watchers.
+  /// The minimum interval between the starts of polling Jobs that fail in a row.
   private static let retryMilliseconds: Int64 = 10_000
 
   private var pipeline: Pipeline { view.pipeline }
@@ -74,8 +74,8 @@ struct PipelinePlan {
   }
 
   private var retryTime: WallTime {
-    let text = view.object(of: .jobs, named: watcherName)?.at("metadata", "creationTimestamp")
-    let createdAt = text?.string.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0
+    let watcher = view.object(of: .jobs, named: watcherName)
+    let createdAt = watcher?.at("metadata", "creationTimestamp").time?.milliseconds ?? 0
     return WallTime(milliseconds: createdAt + Self.retryMilliseconds)
   }
 
@@ -86,7 +86,7 @@ struct PipelinePlan {
 
   private mutating func replaceWatchers() {
     let watchers = view.cache.objects(of: .jobs, in: pipeline.namespace)
-      .filter { $0.at("metadata", "labels", PipelineJobs.watcherLabel).string == pipeline.name }
+      .filter { $0.label(PipelineJobs.watcherLabel) == pipeline.name }
       .compactMap(ObjectAddress.init(of:))
     writes += watchers.filter { $0.name != watcherName }.map(APIWrite.delete)
     guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {

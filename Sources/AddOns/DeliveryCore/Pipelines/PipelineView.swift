@@ -3,7 +3,7 @@ import ControllerRuntimeCore
 import JSON
 import KubeClientCore
 
-/// One pipeline and its related objects, at the time of a decision.
+/// One pipeline and its related objects, at the time of a reconciliation.
 struct PipelineView {
   let pipeline: Pipeline
   let toolbox: BuildToolsImage

@@ -11,7 +11,7 @@ struct ReleasePlan {
   private(set) var writes: [APIWrite] = []
   private var release: Release
   private let view: PipelineView
-  /// The reason why the API server rejected the last plan.
+  /// The reason why the API server rejected this release's last writes.
   private let rejection: String?
 
   init(

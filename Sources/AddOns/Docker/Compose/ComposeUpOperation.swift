@@ -6,11 +6,11 @@ import KubeClientCore
 import Linux
 import Objects
 
-/// One run of `compose up`. It stores no state of its own, so an interrupted run can be repeated.
+/// Executes `compose up`. It stores no state of its own, so an interrupted command can be repeated.
 public struct ComposeUpOperation: Sendable {
   public var recreates = false
   public var removesOrphans = false
-  /// Whether the run waits until all services are healthy, instead of only started.
+  /// Whether the command waits until all services are healthy, instead of only started.
   public var awaitsHealth = false
   public var resizesVolumes = false
 
@@ -121,13 +121,10 @@ public struct ComposeUpOperation: Sendable {
   /// on a volume that was requested without a limit.
   private func reportSizeLimits() async throws {
     for claim in translation.claims where !inventory.containsObject(claim) {
-      guard
-        let name = try await projectClient.client.get(claim.address.path)?.at("spec", "volumeName")
-          .string
-      else { continue }
-      let volume = try await projectClient.listIfPermitted(
-        ObjectAddress("v1", "PersistentVolume", name: name).watchPath
-      ).first
+      let stored = try await projectClient.client.get(claim.address.path)
+      guard let name = stored?.at("spec", "volumeName").string else { continue }
+      let address = ObjectAddress("v1", "PersistentVolume", name: name)
+      let volume = try await projectClient.listIfPermitted(address.watchPath).first
       guard volume?.annotation("keelson.dev/size-not-enforced") == nil else { continue }
       let verb = volume == nil ? "may be" : "is"
       projectClient.report(
@@ -256,14 +253,7 @@ public struct ComposeUpOperation: Sendable {
     if mounts.isEmpty { return }
     projectClient.report("\(service.name) initializing volumes")
     try await projectClient.apply(pod)
-    var seeder = Container(pod: pod)
-    _ = try await projectClient.client.wait(
-      for: pod.address.watchPath, within: projectClient.timeout
-    ) { pods in
-      seeder = Container(pod: pods.first ?? pod)
-      return seeder.isStuck || seeder.isFinished
-    }
-    try await projectClient.remove([pod.address])
+    let seeder = Container(pod: try await projectClient.awaitAndRemoveHelperPod(pod))
     guard seeder.isFinished else {
       throw service.field.error(
         "cannot initialize the new volumes: the pod that copies files from the image did not finish"

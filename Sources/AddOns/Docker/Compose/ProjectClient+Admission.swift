@@ -38,8 +38,9 @@ extension ProjectClient {
     }
   }
 
-  /// Creates a helper pod. It requests no resources, unless a LimitRange forbids that.
-  func createHelperPod(_ pod: JSONValue, waitsForQuota: Bool = false) async throws {
+  /// Creates a pod that inspects an image or preserves container files. The pod requests no
+  /// resources, unless a LimitRange forbids that.
+  func createHelperPod(_ pod: JSONValue, waitsForQuota: Bool) async throws {
     func create(_ pod: JSONValue) async throws {
       if waitsForQuota { return try await createWaitingForQuota(pod) }
       try await client.create(pod, in: pod.address.collectionPath)

@@ -41,8 +41,9 @@ extension ProjectClient {
         "warning: \(workload.name) has lost its files outside of volumes "
           + "if pod \(pod.name) has been missing for five minutes")
     }
-    do { try await ensurePlaceholderPod(pod, waitsForQuota: true) } catch let failure as APIFailure
-    {
+    do {
+      try await ensurePlaceholderPod(pod, waitsForQuota: true)
+    } catch let failure as APIFailure {
       throw ComposeFinding(
         at: workload.name,
         "stopped, and loses its files outside of volumes unless `start` or another `stop` "

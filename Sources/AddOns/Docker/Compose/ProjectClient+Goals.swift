@@ -7,7 +7,7 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Error messages start with `location`.
+  /// Waits until a service reaches `goal`. Error messages start with `location`.
   func waitFor(_ goal: ServiceWaitTarget, at location: String, named name: String? = nil)
     async throws
   {

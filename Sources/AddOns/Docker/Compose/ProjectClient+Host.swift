@@ -26,9 +26,8 @@ extension ProjectClient {
         }
       }
       guard let name = service.runtimeClass else { continue }
-      if try await client.get(ObjectAddress("node.k8s.io/v1", "RuntimeClass", name: name).path)
-        == nil
-      {
+      let runtimeClass = ObjectAddress("node.k8s.io/v1", "RuntimeClass", name: name)
+      if try await client.get(runtimeClass.path) == nil {
         findings.append(
           service.field.error("unknown runtime \(name); create a RuntimeClass with this name"))
       }
@@ -63,9 +62,7 @@ extension ProjectClient {
 
   /// Returns an empty list on 403, because a user may have access to only one namespace.
   func listIfPermitted(_ path: String) async throws(APIFailure) -> [JSONValue] {
-    do {
-      return try await client.list(path)
-    } catch {
+    do { return try await client.list(path) } catch {
       guard error.status == 403 else { throw error }
       return []
     }

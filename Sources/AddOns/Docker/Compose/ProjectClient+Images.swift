@@ -40,10 +40,10 @@ extension ProjectClient {
     try await forEachConcurrently(Array(Dictionary(grouping: pulled, by: \.image).values)) {
       users in
       do {
-        guard
-          let report = try await inspectImage(
-            users[0], with: images.inspectionPod(for: users[0], pulls: true))
-        else { throw users[0].field.error("cannot pull the image") }
+        let pod = images.inspectionPod(for: users[0], pulls: true)
+        guard let report = try await inspectImage(users[0], with: pod) else {
+          throw users[0].field.error("cannot pull the image")
+        }
         for workload in inventory.workloads
         where users.contains(where: { $0.objectName == workload.address.name }) {
           if let write = workload.markOutdatedWrite(pulled: report.id) {
@@ -74,13 +74,7 @@ extension ProjectClient {
       warnOfUnreadableVolumes("\(failure)")
       return nil
     }
-    var latest = pod
-    _ = try await client.wait(for: pod.address.watchPath, within: timeout) { pods in
-      latest = pods.first ?? pod
-      let container = Container(pod: latest)
-      return container.isStuck || container.isFinished
-    }
-    try await remove([pod.address])
+    let latest = try await awaitAndRemoveHelperPod(pod)
     if let report = InspectedImageSettings(pod: latest) { return report }
     let container = Container(pod: latest)
     guard container.isFinished else {

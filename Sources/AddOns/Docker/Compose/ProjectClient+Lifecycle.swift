@@ -6,7 +6,19 @@ import KubeClientCore
 import Objects
 
 extension ProjectClient {
-  /// Deletes a helper pod, but not a user's pod of the same name.
+  /// Waits until a pod has finished or cannot start, deletes it, and returns its last state.
+  func awaitAndRemoveHelperPod(_ pod: JSONValue) async throws -> JSONValue {
+    var latest = pod
+    _ = try await client.wait(for: pod.address.watchPath, within: timeout) { pods in
+      latest = pods.first ?? pod
+      let container = Container(pod: latest)
+      return container.isStuck || container.isFinished
+    }
+    try await remove([pod.address])
+    return latest
+  }
+
+  /// Deletes a pod that a Compose command created, but not a user's pod of the same name.
   func removeHelperPod(_ pod: ObjectAddress) async throws {
     if try await client.get(pod.path)?.label(ComposeMetadata.project) == name {
       try await remove([pod])

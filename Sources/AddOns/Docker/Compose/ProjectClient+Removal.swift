@@ -49,7 +49,7 @@ extension ProjectClient {
     guard let found = try await client.get(namespace.path) else {
       return report("project \(name) not found")
     }
-    guard found["metadata"]?["labels"]?[ComposeMetadata.project]?.string == name else { return }
+    guard found.label(ComposeMetadata.project) == name else { return }
     if let remaining = try await remainingObject() {
       return report("kept \(namespace): it still contains \(remaining)")
     }

@@ -99,7 +99,7 @@ public struct ProjectClient: Sendable {
     _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
-  /// Does not use server-side apply, which would reject a container port that is published twice.
+  /// Writes a workload without server-side apply, which would reject a port published twice.
   func createOrReplace(workload: JSONValue, over existing: ServiceWorkload?) async throws {
     let address = workload.address
     do {

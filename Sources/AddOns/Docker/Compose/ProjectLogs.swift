@@ -39,8 +39,8 @@ public struct ProjectLogs: Sendable {
   /// Prints the last log lines that the nodes have retained for stopped containers.
   public func show(stopped containers: [Container]) async throws {
     for container in containers {
-      let query = try DeletedPodQuery(namespace: projectClient.name, name: container.pod) { _ in nil
-      }
+      let namespace = projectClient.name
+      let query = try DeletedPodQuery(namespace: namespace, name: container.pod) { _ in nil }
       let pod = try await projectClient.client.get(query.apiTarget).flatMap(DeletedPodList.init)?
         .pods.first
       guard let log = pod?.containers.first?.attempts.max(by: { $0.number < $1.number })?.log else {
@@ -94,7 +94,7 @@ public struct ProjectLogs: Sendable {
     var query = "follow=\(follows)&timestamps=\(showsTimes)"
     if let tailLines { query += "&tailLines=\(tailLines)" }
     if let sinceTime { query += "&sinceTime=\(sinceTime)" }
-    let log = "\(projectClient.namespace.path)/pods/\(container.pod)/log"
+    let log = projectClient.path(of: container) + "/log"
     do {
       let lines = projectClient.client.streamLines(of: "\(log)?\(query)")
       for try await line in lines { output(prefix(container) + line) }

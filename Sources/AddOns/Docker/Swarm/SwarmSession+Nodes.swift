@@ -4,7 +4,7 @@ import KubeClient
 import KubeClientCore
 
 extension SwarmSession {
-  /// Does not wait for a drain: the tasks exit within their grace periods.
+  /// Changes a node's availability and labels. It does not wait for a drained node's tasks to exit.
   public func update(
     _ node: SwarmNode, to availability: SwarmNode.Availability?, adding: [String],
     removing: [String]

@@ -35,7 +35,7 @@ extension SwarmSession {
     return plans
   }
 
-  /// As in Docker, volumes are retained, and so is their namespace.
+  /// Removes a stack. As in Docker, its volumes are retained, and so is their namespace.
   public func remove(stack name: String) async throws {
     let state = try await fetchState()
     let services = state.services.filter { $0.spec.stack == name }

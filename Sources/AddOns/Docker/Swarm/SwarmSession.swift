@@ -77,9 +77,7 @@ public struct SwarmSession: Sendable {
       return try await projectClient(name).apply(
         address.makeObject(["metadata": ["labels": [SwarmMetadata.managed: ""]]]))
     }
-    guard existing["metadata"]?["labels"]?[SwarmMetadata.managed]?.string != nil else {
-      throw SwarmError.foreignNamespace(name)
-    }
+    if existing.label(SwarmMetadata.managed) == nil { throw SwarmError.foreignNamespace(name) }
   }
 
   func projectClient(_ namespace: String) -> ProjectClient {
@@ -98,8 +96,6 @@ public struct SwarmSession: Sendable {
     let path = ObjectAddress(apiVersion, kind, namespace: namespace, name: "").collectionPath
     // List items have no `apiVersion` or `kind`.
     let type: JSONValue = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
-    return try await client.list("\(path)?labelSelector=\(label)").map {
-      JSONMergePatch.apply(type, to: $0)
-    }
+    return try await client.list("\(path)?labelSelector=\(label)").map { $0.merging(type) }
   }
 }

@@ -35,8 +35,7 @@ extension JSONValue {
   /// parsed.
   var record: JSONValue {
     get {
-      let text = self[at: "metadata.annotations"][key: SwarmMetadata.record].plainText
-      let record = (try? JSONValue(parsing: Bytes(text))) ?? .null
+      let record = jsonAnnotation(SwarmMetadata.record)
       return record[at: "version"] == 1 ? record : .null
     }
     set {

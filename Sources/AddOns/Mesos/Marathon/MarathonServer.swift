@@ -52,16 +52,11 @@ public final class MarathonServer: AddOnService {
   public func serve(_ call: AddOnCall) {
     let sent = call.request
     guard controller.hasListed else {
-      return call.respond(
-        MarathonResponse(.serviceUnavailable, message: "the Marathon add-on is starting; try again")
-      )
+      return call.fail(.serviceUnavailable, "the Marathon add-on is starting; try again")
     }
     guard let path = PercentEncoding.decoded(sent.path.array[...], plusIsSpace: false),
       let query = URLQuery(sent.query.array[...])
-    else {
-      return call.respond(
-        MarathonResponse(.badRequest, message: "the URL is not percent-encoded UTF-8"))
-    }
+    else { return call.fail(.badRequest, "the URL is not percent-encoded UTF-8") }
     let caller = DeploymentRequester(
       user: call.user, address: sent.peer.host, method: sent.method.text, path: path)
     let request = MarathonRequest(
@@ -71,8 +66,7 @@ public final class MarathonServer: AddOnService {
     case ("GET", "/v2/events"): events.subscribe(call, types: Set(query.values(of: "event_type")))
     case ("GET", _): call.respond(handle(request))
     case _ where changes.count >= Self.changesMax:
-      call.respond(
-        MarathonResponse(.serviceUnavailable, message: "too many pending changes; try again"))
+      call.fail(.serviceUnavailable, "too many pending changes; try again")
     default:
       changes.append((call, request))
       if changes.count == 1 { startNextChange() }
@@ -120,5 +114,9 @@ public final class MarathonServer: AddOnService {
 extension AddOnCall {
   fileprivate func respond(_ response: MarathonResponse) {
     respond(response.status, response.fields, body: response.body)
+  }
+
+  fileprivate func fail(_ status: StatusCode, _ message: String) {
+    respond(MarathonResponse(status, message: message))
   }
 }

@@ -7,7 +7,7 @@ import Linux
 import MesosCore
 public import Transport
 
-/// The I/O layer around a `Master`. It serves the Mesos scheduler API on the event loop's thread.
+/// Serves the Mesos scheduler API on the event loop's thread, and does the I/O for `Master`.
 public final class OffersServer: AddOnService {
   private let controller: APIController<Master>
   private var calls: [CallID: AddOnCall] = [:]

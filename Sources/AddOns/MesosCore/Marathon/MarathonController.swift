@@ -6,11 +6,10 @@ public import ReconcilerKit
 
 /// Marathon's v2 API over the objects of one namespace.
 ///
-///     request -> MarathonCall -> Draft -> Deployment, stored as one object -> DeploymentHistory
-///     DeploymentHistory -> AppWorkload -> pods -> AppTask -> MarathonReport, MarathonEvent
+///     request -> MarathonCall -> AppTreeDraft -> Deployment (one object) -> DeploymentHistory
+///     DeploymentHistory -> AppWorkload -> pods -> AppTask -> MarathonJSONRenderer, MarathonEvent
 ///
-/// A call only stores a deployment. The controller executes it, so execution continues after a
-/// restart.
+/// A request only stores a Marathon deployment. The controller executes it, also after a restart.
 public struct MarathonController: Controller {
   public static let namespace = "marathon"
 
@@ -29,7 +28,7 @@ public struct MarathonController: Controller {
     return view.reconcile()
   }
 
-  /// The response's writes must be in the cache before the next change is handled.
+  /// Handles an API request. The response's writes must be in `cache` before the next change.
   public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
   )

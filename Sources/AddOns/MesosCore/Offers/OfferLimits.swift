@@ -3,8 +3,8 @@ enum OfferLimits {
   /// The time after which a node terminates a pod that reserves capacity for an offer, whether or
   /// not the add-on is running.
   static let reservationSeconds: Int64 = 30
-  /// The lifetime of an offer. The reservation's last second is left for creating the pods of an
-  /// offer that is accepted late.
+  /// The lifetime of an offer. It is a second shorter than that of the pod that reserves its
+  /// capacity, which leaves time to create the task pods if the offer is accepted late.
   static let offerSeconds = reservationSeconds - 1
   /// A task is lost if the scheduler has not bound its pod within this time.
   static let placementSeconds: Int64 = 30

@@ -39,7 +39,7 @@ final class QueryQueue {
     self.logger = logger
   }
 
-  /// `completion` receives nil if the API has no such path.
+  /// Queues a query. `completion` receives nil if the API has no such path.
   func submit(
     _ path: String, _ parameters: PrometheusAPIServer.Parameters, for stream: HTTPStreamID,
     completion: @escaping (QueryAPI.Response?) -> Void

@@ -23,9 +23,8 @@ final class MailConnection: ChannelDelegate {
     _ session: SMTPSession, tls: TargetTLSContext, serverName: String,
     completion: @escaping Completion
   ) {
-    (self.session, self.tls, self.serverName, self.completion) = (
-      session, tls, serverName, completion
-    )
+    (self.session, self.tls) = (session, tls)
+    (self.serverName, self.completion) = (serverName, completion)
   }
 
   func connect(to address: SocketAddress, loop: EventLoop, workers: WorkerPool) {

@@ -37,9 +37,7 @@ final class NotificationSender {
     _ body: String, to integration: ReceiverIntegration, listed: [String: [JSONValue]] = [:],
     completion: @escaping Completion
   ) {
-    let objects = ClusterObjects(listed)
-    switch NotificationTarget.search(integration, among: objects)
-    {
+    switch NotificationTarget.search(integration, among: ClusterObjects(listed)) {
     case .failed(let reason): completion(.failure(reason: reason))
     case .found(let target):
       deliver(Message(body: body, integration: integration, completion: completion), to: target)

@@ -6,7 +6,7 @@ import KubeClientCore
 import Linux
 import MonitoringCore
 
-/// Runs a `Ruler` on the cluster's rules and samples. Call all methods on the event loop's thread.
+/// Does the I/O for `Ruler`, which evaluates alerting rules. Use it on the event loop's thread.
 final class RulerHost {
   private let host: CoreHost<Ruler>
   private var watches: [Task<Void, Never>] = []

@@ -7,7 +7,7 @@ import MonitoringCore
 /// Scrapes each target on its schedule. A target has at most one scrape in progress.
 final class ScrapePool {
   let fetcher: MetricsFetcher
-  /// Called when a target starts to fail for a reason that must be reported to its owner.
+  /// Called when a target or a namespace starts to exceed a series limit.
   var onProblem: (DiscoveryProblem) -> Void = { _ in }
   private var running: [ScrapeTarget.Identity: ScrapeLoop] = [:]
   private let metrics: ScrapeMetrics
@@ -42,7 +42,7 @@ final class ScrapePool {
   var scrapers: [Scraper] { running.values.map(\.scraper) }
   private var now: Int64 { Machine.wallTime().milliseconds }
 
-  /// If two targets have the same identity, the first is used.
+  /// Replaces the targets. If two have the same source and labels, the first is used.
   func setTargets(_ targets: [ScrapeTarget]) {
     let desired = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
     for (identity, old) in running where desired[identity] != old.scraper.target {

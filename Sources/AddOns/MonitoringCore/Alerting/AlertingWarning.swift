@@ -24,7 +24,7 @@ public struct SourceObjectReference: Equatable, Sendable, CustomStringConvertibl
   public var description: String { "\(namespace)/\(name)" }
 }
 
-/// A warning for the author of an object that part of it does not work.
+/// A warning that part of a PrometheusRule or an AlertmanagerConfig does not work.
 public struct AlertingWarning: Equatable, Sendable {
   public let origin: SourceObjectReference
   public let reason: Reason
@@ -41,11 +41,22 @@ public struct AlertingWarning: Equatable, Sendable {
 
   /// Returns the Event that `kubectl describe` shows for the object.
   public func kubernetesEvent(at time: WallTime) -> JSONValue {
+    .warningEvent(
+      about: origin.reference, namePrefix: origin.name + "-", reason: reason.rawValue,
+      message: String(message.prefix(1000)), at: time)
+  }
+}
+
+extension JSONValue {
+  /// Returns a Kubernetes Event of the type Warning, with the monitor as its source.
+  static func warningEvent(
+    about object: JSONValue, namePrefix: String, reason: String, message: String, at time: WallTime
+  ) -> JSONValue {
     [
-      "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": .string(origin.name + "-")],
-      "involvedObject": origin.reference, "type": "Warning", "reason": .string(reason.rawValue),
-      "message": .string(String(message.prefix(1000))), "source": ["component": "monitor"],
-      "count": 1, "firstTimestamp": .string(time.rfc3339), "lastTimestamp": .string(time.rfc3339),
+      "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": .string(namePrefix)],
+      "involvedObject": object, "type": "Warning", "reason": .string(reason),
+      "message": .string(message), "source": ["component": "monitor"], "count": 1,
+      "firstTimestamp": .string(time.rfc3339), "lastTimestamp": .string(time.rfc3339),
     ]
   }
 }

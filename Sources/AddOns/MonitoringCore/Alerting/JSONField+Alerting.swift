@@ -21,11 +21,7 @@ extension JSONField {
 
   /// Parses the text, and reports a parser error at this field.
   func parsed<Value>(by parse: (String) throws -> Value) throws(JSONFieldError) -> Value {
-    do {
-      return try parse(text)
-    } catch {
-      throw self.error("\(error)")
-    }
+    do { return try parse(text) } catch { throw self.error("\(error)") }
   }
 
   /// Returns a duration, or nil if it is missing or invalid. An invalid value is added to `errors`.

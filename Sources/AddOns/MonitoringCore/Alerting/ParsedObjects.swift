@@ -11,10 +11,9 @@ struct ParsedObjects<Value> {
 
   mutating func update(
     _ objects: [JSONValue], by parse: (JSONValue, inout [JSONFieldError]) -> Value
-  ) -> (changed: [Value], complaints: [AlertingWarning]) {
-    let before = entries
+  ) -> (changed: [Value], warnings: [AlertingWarning]) {
+    let before = exchange(&entries, with: [:])
     var (changed, warnings) = ([Value](), [AlertingWarning]())
-    entries = [:]
     for object in objects {
       let origin = SourceObjectReference(object)
       if let known = before[origin.description], known.origin == origin,

@@ -8,7 +8,7 @@ public import PromQL
 ///                                      '--> alerts --> outboxes --> post
 ///     AlertmanagerConfigs --> routes ---------------------^
 ///
-/// Alerts and outboxes are saved after each change, so a restart resumes from that state. A
+/// Alerts and unsent messages are saved after each change, so a restart resumes from that state. A
 /// notification does not wait for the file, because the alert may be about a hanging disk.
 public struct Ruler: Core {
   public enum Event: CoreEvent {
@@ -21,12 +21,12 @@ public struct Ruler: Core {
   }
 
   public enum Effect {
-    /// Evaluate a rule group. The host must respond with `evaluated`.
+    /// Evaluate a rule group. The caller must respond with the event `evaluated`.
     case evaluate(GroupEvaluation)
     case append([(labels: Labels, sample: Sample)])
-    /// Send this notification body. The host must respond with `posted`.
+    /// Send this notification body. The caller must respond with the event `posted`.
     case post(String, to: ReceiverIntegration)
-    /// Save the alerts to disk. The host must respond with `saved`, even after a failure.
+    /// Save the alerts to disk. The caller must respond with `saved`, even after a failure.
     case save(SavedAlerts)
     case warn(AlertingWarning)
     case wake(at: Instant)
@@ -85,8 +85,8 @@ public struct Ruler: Core {
     case .rules(let objects): replaceRules(objects, now: now, into: &effects)
     case .evaluated(let outcome): finishEvaluation(outcome, now: now, into: &effects)
     case .configurations(let objects):
-      effects += configurations.update(objects, by: AlertRoutingConfig.init).complaints.map(
-        Effect.warn)
+      let warnings = configurations.update(objects, by: AlertRoutingConfig.init).warnings
+      effects += warnings.map(Effect.warn)
       notifier.configure(configurations.values)
       (needsRouting, needsSaving) = (true, true)
     case .posted(let webhook, let result):
@@ -122,7 +122,7 @@ public struct Ruler: Core {
   ) {
     guard var group = groups[outcome.groupKey] else { return }
     let (before, after) = (group.state.alerts, outcome.state.alerts)
-    // Even without a change, a repeat may be due, or a full outbox may have space again.
+    // Even without a change, a repeat may be due, or a full message queue may have space again.
     needsRouting = true
     // Save only if the set of alerts or their firing state has changed. Values and annotations may
     // change at each evaluation, and do not justify a write.

@@ -2,7 +2,7 @@ public import Base
 import JSON
 import PromQL
 
-/// The alerts and the outboxes, as they are stored in a JSON file across restarts.
+/// The alerts and the notification queues, as they are stored in a JSON file across restarts.
 public struct SavedAlerts: Sendable {
   private var groups: [String: GroupState] = [:]
   private(set) var outboxes: [String: NotificationOutbox] = [:]

@@ -43,12 +43,8 @@ public struct DiscoveryProblem: Hashable, Sendable {
       "kind": .string(subject.kind), "namespace": .string(subject.namespace),
       "name": .string(subject.name), "uid": .string(subject.uid),
     ]
-    return [
-      "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": "monitor-"],
-      "involvedObject": involved, "type": "Warning", "reason": .string(reason),
-      "message": .string(message), "source": ["component": "monitor"], "count": 1,
-      "firstTimestamp": .string(now.rfc3339), "lastTimestamp": .string(now.rfc3339),
-    ]
+    return .warningEvent(
+      about: involved, namePrefix: "monitor-", reason: reason, message: message, at: now)
   }
 }
 

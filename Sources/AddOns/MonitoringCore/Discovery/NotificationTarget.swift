@@ -32,7 +32,7 @@ public struct NotificationTarget: Sendable {
     return ExternalRequest("POST", url, fields: fields, body: Bytes(body))
   }
 
-  /// The TLS settings apply only to the configured host.
+  /// Returns the target after a redirect. The TLS settings apply only to the configured host.
   public func redirected(to next: URL) -> NotificationTarget {
     let (isSameHost, port) = (next.host == url.host, next.effectivePort ?? 80)
     var settings = isSameHost ? tls : ScrapeTLS()

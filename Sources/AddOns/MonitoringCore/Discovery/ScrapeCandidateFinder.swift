@@ -1,7 +1,7 @@
 import Base
 import Objects
 
-/// One port of one address that an annotation or a monitor may choose to scrape.
+/// An address and port that an annotation, a PodMonitor or a ServiceMonitor may select to scrape.
 struct ScrapeCandidate {
   let address: String
   /// The port, which is empty for a pod that declares none.
@@ -71,7 +71,7 @@ struct ScrapeCandidate {
   }
 }
 
-/// Finds the candidates of a cluster's pods and Services.
+/// Finds the addresses and ports at which a cluster's pods and Services can be scraped.
 struct ScrapeCandidateFinder {
   private let pods: [ClusterObject]
   private let services: [ClusterObject]
@@ -88,7 +88,7 @@ struct ScrapeCandidateFinder {
 
   func objects(_ role: DiscoveryRole) -> [ClusterObject] { role == .pod ? pods : services }
 
-  /// Terminated pods are excluded, because their address may have been reused.
+  /// Returns an object's ports, except those of terminated pods, whose address may be reused.
   func candidatesOf(_ object: ClusterObject, as role: DiscoveryRole) -> [ScrapeCandidate] {
     let all = role == .pod ? candidatesOf(pod: object) : candidatesOf(service: object)
     return all.filter { !$0.address.isEmpty && !$0.hasTerminated }

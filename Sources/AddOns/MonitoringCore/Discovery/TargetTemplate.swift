@@ -4,7 +4,7 @@ import JSON
 import Objects
 import PromQL
 
-/// Creates scrape targets from candidates. As in Prometheus, the parts of the URL are first
+/// Creates scrape targets from discovered ports. As in Prometheus, the parts of the URL are first
 /// represented as labels, so that relabeling can change them.
 struct TargetTemplate {
   let pool: String
@@ -17,7 +17,7 @@ struct TargetTemplate {
 
   private static let parameterPrefix = "__param_"
 
-  /// Returns nil if a relabeling drops the candidate.
+  /// Returns nil if a relabeling drops the target.
   func target(for candidate: ScrapeCandidate, labels given: Labels) throws(DiscoveryError)
     -> ScrapeTarget?
   {

@@ -35,9 +35,11 @@ public enum QueryAPI {
       case "/federate": (200, try request.federationResponse())
       default: try labelName(in: path).map { successResponse(try request.values(ofLabel: $0)) }
       }
-    } catch let error as BadRequest { return badRequest(error.description) } catch let error
-      as QueryEvaluationError
-    { return errorResponse(422, type: "execution", error.description) } catch {
+    } catch let error as BadRequest {
+      return badRequest(error.description)
+    } catch let error as QueryEvaluationError {
+      return errorResponse(422, type: "execution", error.description)
+    } catch {
       return errorResponse(500, type: "internal", "\(error)")
     }
   }

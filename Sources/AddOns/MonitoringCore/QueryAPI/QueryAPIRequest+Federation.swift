@@ -14,23 +14,18 @@ extension QueryAPIRequest {
     }
     var buffer = ByteBuffer()
     let families = Dictionary(grouping: latest) { $0.key[Labels.metricName] }
-    for (name, members) in families.sorted(by: { $0.key < $1.key }) {
+    for (name, members) in families.sortedByKey {
       buffer.write("# TYPE \(name) untyped\n")
       for (labels, sample) in members.sorted(by: { $0.key < $1.key }) {
-        buffer.write(
-          "\(name){\(Self.expositionText(labels))} \(GoFloat.general(sample.value)) \(sample.time)\n"
-        )
+        let value = GoFloat.general(sample.value)
+        buffer.write("\(name){\(Self.expositionText(labels))} \(value) \(sample.time)\n")
       }
     }
     return buffer.take()
   }
 
   private static func expositionText(_ labels: Labels) -> String {
-    let escapes: [Unicode.Scalar: String] = ["\\": #"\\"#, "\"": #"\""#, "\n": #"\n"#]
-    var pairs = labels.withoutName.pairs.map { pair in
-      let value = pair.value.unicodeScalars.map { escapes[$0] ?? String($0) }.joined()
-      return "\(pair.name)=\"\(value)\""
-    }
+    var pairs = labels.withoutName.pairs.map { "\($0.name)=\"\($0.value.escapedAsLabelValue)\"" }
     // An empty `instance` label keeps the scraping Prometheus from adding this server's address as
     // the instance.
     if labels["instance"].isEmpty { pairs.append("instance=\"\"") }

@@ -21,7 +21,7 @@ extension QueryAPIRequest {
     .array(try truncatedToLimit(texts.sorted()).map(JSONValue.string))
   }
 
-  /// Without `match[]`, all series in the time range are selected.
+  /// Returns the series that `match[]` selects or, without it, all series in the time range.
   private func selectedSeries() throws -> [Labels] {
     let start = try timeParameter("start", default: QueryLimits.times.lowerBound)
     let end = try timeParameter("end", default: QueryLimits.times.upperBound)

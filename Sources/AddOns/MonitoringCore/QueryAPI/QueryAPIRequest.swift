@@ -32,21 +32,13 @@ struct QueryAPIRequest {
   /// Reads seconds, or a text such as `1m`, as milliseconds.
   func durationParameter(_ name: String) throws(BadRequest) -> Int64 {
     let text = self[name]
-    guard
-      let duration = Double(text).flatMap(MillisecondConversion.fromSeconds)
-        ?? MillisecondConversion.parseDuration(text)
-    else {
-      throw BadRequest(name, "cannot parse \(GoStringFormatting.quoted(text)) to a valid duration")
-    }
-    return duration
+    if let duration = Double(text).flatMap(MillisecondConversion.fromSeconds) { return duration }
+    if let duration = MillisecondConversion.parseDuration(text) { return duration }
+    throw BadRequest(name, "cannot parse \(GoStringFormatting.quoted(text)) to a valid duration")
   }
 
   func parseQuery() throws(BadRequest) -> Query {
-    do {
-      return try Query(self["query"])
-    } catch {
-      throw BadRequest("query", error.description)
-    }
+    do { return try Query(self["query"]) } catch { throw BadRequest("query", error.description) }
   }
 
   /// Calls `visit` with each `match[]`. Only one selector's patterns are in memory at a time.

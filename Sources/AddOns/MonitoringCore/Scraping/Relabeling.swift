@@ -24,7 +24,7 @@ public struct Relabeling: Equatable, Sendable {
     }
   }
 
-  /// Each step can double the labels, so a few steps could exhaust the memory.
+  /// The error for labels that grow too large. Each relabeling can double their size.
   public struct LabelsTooLargeError: Error, CustomStringConvertible {
     /// The maximum total size of the labels. It must fit the annotations of a pod and of its
     /// Service, which become labels and may have 256 KiB each.

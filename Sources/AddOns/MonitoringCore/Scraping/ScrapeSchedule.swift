@@ -23,7 +23,7 @@ public struct ScrapeSchedule: Sendable {
   /// The first scrape is within a second, so that a new target appears promptly.
   public func firstScrapeTime(after now: Int64) -> Int64 { alignedTime(after: now, every: 1000) }
 
-  /// Missed scrapes are skipped.
+  /// Returns the time of the next scrape. Missed scrapes are skipped.
   public func nextScrapeTime(after last: Int64, now: Int64) -> Int64 {
     alignedTime(after: min(max(last, now - tolerance), now + tolerance), every: interval)
   }

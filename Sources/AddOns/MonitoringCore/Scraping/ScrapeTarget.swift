@@ -94,7 +94,7 @@ public struct ScrapeTarget: Equatable, Sendable {
 /// The settings for scraping a target.
 public struct ScrapeSettings: Equatable, Sendable {
   public var interval: Duration
-  /// The interval applies instead if it is shorter.
+  /// The timeout of a scrape. `interval` applies instead if it is shorter.
   public var timeout = Duration.seconds(10)
   /// Whether exposed labels override the target's labels. Otherwise they get the prefix
   /// `exported_`.
@@ -146,8 +146,7 @@ public struct ScrapeTLS: Hashable, Sendable {
 extension URL {
   /// Returns nil unless the text is a URL of `http` or `https`.
   public init?(scraping text: String) {
-    guard let url = try? Self(text) else { return nil }
+    guard let url = try? Self(text), ["http", "https"].contains(url.scheme) else { return nil }
     self = url
-    guard ["http", "https"].contains(scheme) else { return nil }
   }
 }

@@ -46,7 +46,7 @@ struct SeriesCache {
     return entries[entryIndex].series == nil ? nil : entryIndex
   }
 
-  /// The text is a copy, because a slice would keep the entire response in memory.
+  /// Adds a series. `text` is a copy, because a slice would keep the entire response in memory.
   private mutating func addEntry(_ text: [UInt8], of target: ScrapeTarget)
     throws(ExpositionSyntaxError) -> Int
   {

@@ -32,7 +32,7 @@ public struct TargetEndpoints {
         if found[name]?.contains(entry) != true { found[name, default: []].append(entry) }
       }
     }
-    let members = found.sorted { $0.key < $1.key }.prefix(limit).map { name, entries in
+    let members = found.sortedByKey.prefix(limit).map { name, entries in
       JSONObject.Member(name: name, value: .array(entries.map { .object(Self.fields(of: $0)) }))
     }
     return .object(JSONObject(distinct: members))
@@ -46,7 +46,7 @@ public struct TargetEndpoints {
       guard matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) else { continue }
       let target = JSONValue(labels: labels)
       let selected = scraper.metadata.filter { [nil, $0.key].contains(parameters["metric"]) }
-      for (name, metadata) in selected.sorted(by: { $0.key < $1.key }) {
+      for (name, metadata) in selected.sortedByKey {
         var entry = Self.fields(of: metadata)
         entry["target"] = target
         if parameters["metric"] == nil { entry["metric"] = .string(name) }

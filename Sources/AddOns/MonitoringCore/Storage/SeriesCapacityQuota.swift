@@ -1,17 +1,17 @@
 /// Divides the series capacity of a head block between namespaces and the cluster's own jobs.
 ///
 /// The cluster's jobs can use all free capacity. A namespace can use at most four times the
-/// capacity that remains free, so that some always remains for others. Each owner's usage in the
-/// previous head is reserved for it, up to an equal share for a namespace, so the order of the
-/// first scrapes does not matter.
+/// capacity that remains free, so that some always remains for others. What the cluster or a
+/// namespace used in the previous head block is reserved for it, up to an equal share for a
+/// namespace, so the order of the first scrapes does not matter.
 struct SeriesCapacityQuota {
   private let capacity: Int
   private var used: [String: Int] = [:]
   private var reserved: [String: Int] = [:]
-  /// The sum, over all owners, of the larger of each owner's usage and its reservation.
+  /// The sum, over the cluster and all namespaces, of the larger of usage and reservation.
   private var committed = 0
 
-  /// The owner of the series that belong to no namespace.
+  /// The namespace name under which the series that belong to no namespace are counted.
   static let cluster = ""
 
   init(capacity: Int) {
@@ -21,7 +21,7 @@ struct SeriesCapacityQuota {
   /// Returns whether a namespace may use the capacity `used` when `free` remains for the others.
   static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
 
-  /// Allocates capacity for a series of this size. Returns false if the owner's share is exhausted.
+  /// Allocates capacity for a series. Returns false if the namespace `owner` has used its share.
   mutating func allocate(_ size: Int, for owner: String) -> Bool {
     let (own, reservation) = (used[owner] ?? 0, reserved[owner] ?? 0)
     let free = capacity - committed
@@ -34,7 +34,7 @@ struct SeriesCapacityQuota {
     return true
   }
 
-  /// The shares at the start of the next head.
+  /// The quota at the start of the next head block.
   var next: SeriesCapacityQuota {
     var next = SeriesCapacityQuota(capacity: capacity)
     let ofCluster = min(used[Self.cluster] ?? 0, capacity)

@@ -15,14 +15,14 @@ public struct SeriesStorageLimits: Sendable {
   /// The maximum number of heads that wait in memory while the disk fails. Beyond it, the oldest is
   /// dropped.
   static let waitingHeadsMax = 3
-  /// The age at which a full head is sealed, which frees the capacity of inactive series.
+  /// The age at which a full head block is closed, which frees the capacity of inactive series.
   static let fullHeadAgeMax = Duration.seconds(300)
 
   public init() {}
 
-  /// The age at which a head is sealed. Blocks are removed as a unit, so each must be a small part
-  /// of the retention period.
+  /// The age at which a head block is closed and written to disk. Blocks are removed as a unit, so
+  /// each must be a small part of the retention period.
   var headAgeMax: Duration { min(.seconds(7200), retention / 10) }
-  /// The log size at which a head is sealed, which bounds memory use and startup time.
+  /// The log size at which a head block is closed, which bounds memory use and startup time.
   var logBytesMax: Int { min(32 << 20, bytesMax / 10) }
 }

@@ -99,10 +99,8 @@ public struct SeriesStore: Core {
     if writer.head.times == nil || headStart == nil { headStart = moment }
     if diskFailure != nil, sealed.count > SeriesStorageLimits.waitingHeadsMax {
       garbage.append(sealed.removeFirst().log.path)
-      effects.append(
-        .log(
-          LogMessage(
-            isWarning: true, text: "dropped the oldest samples that could not be written to disk")))
+      let text = "dropped the oldest samples that could not be written to disk"
+      effects.append(.log(LogMessage(isWarning: true, text: text)))
     }
     dropBlocks(at: moment.wall, into: &effects)
     effects.append(.wake(at: moment.instant + SeriesStorageLimits.logInterval))
@@ -159,14 +157,17 @@ public struct SeriesStore: Core {
     guard let work = running.take() else { preconditionFailure("only what was begun ends") }
     switch (work, error) {
     case (.removal, nil), (.removal, .notFound): return
-    case (.removal, let error?): return effects.append(.log(.removalFailure(error)))
+    case (.removal, let error?):
+      let text = "failed to delete an obsolete file; it remains until the next start"
+      return effects.append(.log(LogMessage(.disk(error), consequence: text)))
     case (.log(let path, let end), nil): markLogDurable(path, upTo: end)
     case (.block(let block), nil): addBlock(block)
     case (.block, _?): garbage.append(SeriesBlock.unfinishedPath)
     case (.log, _?): break
     }
     if let error {
-      if diskFailure == nil { effects.append(.log(.writeFailure(error))) }
+      let text = "failed to write samples to disk; keeping them in memory"
+      if diskFailure == nil { effects.append(.log(LogMessage(.disk(error), consequence: text))) }
       (diskFailure, retryTime) = (error, now + SeriesStorageLimits.retryDelay)
     } else if diskFailure != nil, sealed.isEmpty {
       diskFailure = nil
@@ -187,7 +188,7 @@ public struct SeriesStore: Core {
   }
 }
 
-/// A head that accepts no more samples, and is about to be written as a block.
+/// A head block that accepts no more samples, and is about to be written to disk.
 public struct SealedHead: Sendable {
   let head: HeadBlock
   let times: ClosedRange<Int64>
@@ -197,17 +198,5 @@ public struct SealedHead: Sendable {
   /// Returns the head with the encoded bytes of its block. This may take a second.
   public func encoded() -> SealedHead {
     SealedHead(head: head, times: times, log: log, file: SeriesBlock.encode(head))
-  }
-}
-
-extension LogMessage {
-  fileprivate static func writeFailure(_ error: DiskError) -> LogMessage {
-    LogMessage(.disk(error), consequence: "failed to write samples to disk; keeping them in memory")
-  }
-
-  fileprivate static func removalFailure(_ error: DiskError) -> LogMessage {
-    LogMessage(
-      .disk(error),
-      consequence: "failed to delete an obsolete file; it remains until the next start")
   }
 }

@@ -74,9 +74,7 @@ public struct SeriesWriter: Sendable {
 
   /// Removes and returns the samples appended since the last call, or nil if there are none.
   mutating func takeBatch() -> LogBatch? {
-    guard !batch.isEmpty else { return nil }
-    defer { batch = LogBatch() }
-    return batch
+    batch.isEmpty ? nil : exchange(&batch, with: LogBatch())
   }
 
   mutating func rotateHead() -> HeadBlock {

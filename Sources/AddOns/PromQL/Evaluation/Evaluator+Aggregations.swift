@@ -94,7 +94,7 @@ extension [TimeSeries] {
 }
 
 extension Double {
-  /// NaN sorts last in both directions.
+  /// Compares two values for sorting. NaN sorts last in both directions.
   fileprivate func isOrdered(before other: Double, _ isDescending: Bool) -> Bool {
     other.isNaN ? !isNaN : isDescending ? self > other : self < other
   }

@@ -57,7 +57,7 @@ extension Evaluator {
       steps: steps, length: milliseconds, anchor: anchor, offset: timing.offsetMilliseconds)
   }
 
-  /// The result is sorted, so that the source's order affects neither sums nor ties.
+  /// Transforms each series, and sorts them so that the storage order affects no sums or ties.
   private func mapSeries(
     of origin: RangeVector.Origin, in times: ClosedRange<Int64>,
     _ transform: ([Sample]) throws -> [Sample]

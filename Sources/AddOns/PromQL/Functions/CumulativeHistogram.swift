@@ -38,7 +38,7 @@ struct CumulativeHistogram {
 }
 
 extension Evaluator {
-  /// Series whose label `le` is not a number are ignored.
+  /// Evaluates `histogram_quantile`. Series whose label `le` is not a number are ignored.
   func histogramQuantile(
     _ fraction: QueryExpression, of vector: QueryExpression, at steps: EvaluationSteps
   ) throws -> [TimeSeries] {

@@ -73,8 +73,8 @@ extension Evaluator {
     guard case .selector(let matchers, let timing) = vector else {
       return try series(of: vector, at: steps).mapValues { $0.time.inSeconds }
     }
-    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues
-    { $0.value }
+    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }
+      .mapValues { $0.value }
   }
 
   private func evaluateAbsent(of vector: QueryExpression, at steps: EvaluationSteps) throws

@@ -27,7 +27,7 @@ public struct LabelMatcher: Sendable {
   /// The number of instructions in the regular expression, which measures its cost.
   public var patternSize: Int { pattern?.size ?? 0 }
 
-  /// A missing label has the empty value.
+  /// Returns whether a label value matches. Pass an empty string for a missing label.
   public func accepts(_ text: String) -> Bool {
     let isMatch = pattern?.matches(in: Bytes(text)) ?? (text == value)
     return isMatch == (relation == .equals || relation == .matches)

@@ -22,13 +22,13 @@ indirect enum QueryExpression: Sendable {
     }
   }
 
-  /// The expression must have the type `string`.
+  /// The value of a string literal. The expression must have the type `string`.
   var string: String {
     guard case .text(let text) = self else { preconditionFailure("types were checked") }
     return text
   }
 
-  /// The expression must have the type `matrix`.
+  /// The range selector or subquery. The expression must have the type `matrix`.
   var range: RangeVector {
     guard case .window(let range) = self else { preconditionFailure("types were checked") }
     return range

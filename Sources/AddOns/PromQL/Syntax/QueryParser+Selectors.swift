@@ -65,9 +65,7 @@ extension QueryParser {
     _ name: String, _ relation: LabelMatcher.Relation, _ value: String, at offset: Int
   ) throws(ParseError) -> LabelMatcher {
     let matcher: LabelMatcher
-    do {
-      matcher = try LabelMatcher(name, relation, value)
-    } catch {
+    do { matcher = try LabelMatcher(name, relation, value) } catch {
       throw makeError(error.description, at: offset)
     }
     patternSize += matcher.patternSize

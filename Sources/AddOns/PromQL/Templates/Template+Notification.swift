@@ -17,9 +17,7 @@ extension Template {
     }
     var data = fields(of: notification)
     data["Alerts"] = .list((notification["alerts"]?.array ?? []).map { .record(fields(of: $0)) })
-    var expansion = TemplateExpansion(fields: data) { _ in
-      throw TemplateError.undefinedFunction("query")
-    }
+    var expansion = TemplateExpansion(fields: data, query: nil)
     expansion.entities = ["<", ">", "\"", "'", "&"].map { (escape($0), $0) }
     try expansion.execute(nodes, dot: .record(data))
     return expansion.output

@@ -16,14 +16,14 @@ public struct Template: Sendable {
 
   enum ControlKeyword: String { case `if`, with, range }
 
-  /// A term, and the variables that get its value: `$a := ...`.
+  /// An expression, and the variables that get its value: `$a := ...`.
   struct Pipeline: Sendable {
     var variables: [String]
     var isDeclaration: Bool
     var term: Term
   }
 
-  /// A term. The pipeline `a | f b` is represented as the call `f b a`.
+  /// An expression. The pipeline `a | f b` is represented as the call `f b a`.
   indirect enum Term: Sendable {
     case constant(TemplateValue)
     case dot
@@ -53,10 +53,7 @@ public struct Template: Sendable {
   }
 
   public func expand(_ object: JSONValue) throws -> String {
-    let fields = TemplateValue.fields(of: object)
-    var expansion = TemplateExpansion(fields: fields) { _ in
-      throw TemplateError.undefinedFunction("query")
-    }
+    var expansion = TemplateExpansion(fields: TemplateValue.fields(of: object), query: nil)
     try expansion.execute(nodes, dot: .json(object))
     return expansion.output
   }

@@ -1,17 +1,18 @@
 import Base
 
-/// One run of a template.
+/// Executes a Go template once, and collects its output.
 struct TemplateExpansion {
   private(set) var output = ""
   /// The variables in scope, innermost last.
   private var variables: [(name: String, value: TemplateValue)]
-  private let query: Template.Querier
+  /// Nil if the template may not call the function `query`.
+  private let query: Template.Querier?
   private var stepsLeft = 100_000
   /// The HTML entities with which the data was escaped, in the order in which `urlquery` must
   /// decode them.
   var entities: [(entity: String, character: String)] = []
 
-  init(fields: [String: TemplateValue], query: @escaping Template.Querier) {
+  init(fields: [String: TemplateValue], query: Template.Querier?) {
     self.query = query
     variables = [("$", .record(fields))]
     for (variable, field) in Template.predefined {
@@ -103,6 +104,7 @@ struct TemplateExpansion {
       return .text(TemplateFunction.queryEscaped(original))
     case .query:
       let text = try evaluate(terms[0], dot: dot).asText()
+      guard let query else { throw TemplateError.undefinedFunction("query") }
       return .list(try query(text).map(TemplateValue.init(sample:)))
     case .first(let truth):
       for term in terms.dropLast() {

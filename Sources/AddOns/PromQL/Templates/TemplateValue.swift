@@ -48,7 +48,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Zero and empty values are false.
+  /// The truth value in `if` and `with`. Zero and empty values are false.
   var isTrue: Bool {
     switch self {
     case .bool(let flag): flag
@@ -71,7 +71,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return description
   }
 
-  /// A numeric string is accepted, because labels are strings.
+  /// Converts the value to a number. A numeric string is accepted, because labels are strings.
   func asNumber() throws(TemplateError) -> Double {
     if case .number(let number) = self { return number }
     guard let number = Double(description) else {
@@ -80,7 +80,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     return number
   }
 
-  /// A missing label is the empty string.
+  /// Evaluates `.name` on this value. A missing label is the empty string.
   func field(_ name: String) throws(TemplateError) -> TemplateValue {
     if let result = try callMethod(name) { return result }
     if case .labels(let labels) = self { return .text(labels[name]) }

@@ -21,8 +21,8 @@ public enum ELFProgram {
       guard entry.count == 5 * word else { return nil }
       guard readLittleEndianInt(entry, at: 0, count: 4) == interpreterSegment else { continue }
       let count = min(readLittleEndianInt(entry, at: 4 * word, count: word), pathBytesMax)
-      return try read(count, UInt64(readLittleEndianInt(entry, at: word, count: word))).beforeZero
-        .utf8
+      let offset = readLittleEndianInt(entry, at: word, count: word)
+      return try read(count, UInt64(offset)).beforeZero.utf8
     }
     return nil
   }

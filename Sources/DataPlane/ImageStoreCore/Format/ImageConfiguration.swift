@@ -39,9 +39,8 @@ public struct ImageConfiguration: Sendable {
       ContentDigest($0)
     }
     guard digests.count == manifest.layers.count else {
-      throw .malformed(
-        Self.subject, reason: "it has \(digests.count) diff_ids for \(manifest.layers.count) layers"
-      )
+      let reason = "it has \(digests.count) diff_ids for \(manifest.layers.count) layers"
+      throw .malformed(Self.subject, reason: reason)
     }
     return digests
   }

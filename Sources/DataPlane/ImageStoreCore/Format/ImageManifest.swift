@@ -35,10 +35,9 @@ public struct ImageManifest: Equatable, Sendable {
     let subject = "the manifest"
     let document = try JSONValue(bytes, as: subject)
     guard document["schemaVersion"]?.int64 == 2 else {
-      throw .malformed(
-        subject,
-        reason:
-          "only manifest schema version 2 is supported; push the image again with a newer tool")
+      let reason =
+        "only manifest schema version 2 is supported; push the image again with a newer tool"
+      throw .malformed(subject, reason: reason)
     }
     if let entries = document["manifests"]?.array {
       // Reject a document that is both an index and a manifest, because one digest could then mean

@@ -25,11 +25,9 @@ extension URL {
 }
 
 extension JSONValue {
-  /// `subject` names the document in error messages.
+  /// Parses a document. `subject` names it in error messages.
   init(_ bytes: Bytes, as subject: String) throws(ImageError) {
-    do {
-      try self.init(parsing: bytes)
-    } catch {
+    do { try self.init(parsing: bytes) } catch {
       throw .malformed(subject, reason: "invalid JSON: \(error)")
     }
   }

@@ -47,10 +47,9 @@ extension Platform {
   /// Returns nil if the object specifies no architecture.
   init?(_ value: JSONValue) {
     guard let name = value["architecture"]?.string, !name.isEmpty else { return nil }
+    let synonyms = ["x86_64": "amd64", "aarch64": "arm64", "i386": "386", "armhf": "arm"]
     self.init(
-      system: value["os"]?.string ?? "linux",
-      architecture: ["x86_64": "amd64", "aarch64": "arm64", "i386": "386", "armhf": "arm"][name]
-        ?? name,
+      system: value["os"]?.string ?? "linux", architecture: synonyms[name] ?? name,
       variant: value["variant"]?.string ?? "")
   }
 }

@@ -22,13 +22,8 @@ public struct LayerDirectories: Equatable, Sendable {
 
   public init(decoding bytes: Bytes, file: String) throws(ImageError) {
     let damaged = ImageError.malformed(file, reason: "it is damaged; delete it and try again")
-    let document: JSONValue
-    do {
-      document = try JSONValue(parsing: bytes, options: JSONOptions(bytesMax: bytes.count))
-    } catch {
-      throw damaged
-    }
-    guard let records = document.array else { throw damaged }
+    let document = try? JSONValue(parsing: bytes, options: JSONOptions(bytesMax: bytes.count))
+    guard let records = document?.array else { throw damaged }
     var all: [TarPath: DirectoryProperties] = [:]
     for record in records {
       guard let path = record["path"]?.string.flatMap(Base64.decode) else { throw damaged }

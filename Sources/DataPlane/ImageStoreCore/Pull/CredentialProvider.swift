@@ -142,11 +142,8 @@ extension Setting {
   }
 
   fileprivate func parseDuration() throws(Failure) -> Duration {
-    try convertValue("a duration such as 10m") { value -> Duration? in
-      guard let text = value.string, let time = Duration(goText: text), time >= .zero else {
-        return nil
-      }
-      return time
+    try convertValue("a duration such as 10m") { value in
+      value.string.flatMap(Duration.init(goText:)).flatMap { $0 >= .zero ? $0 : nil }
     }
   }
 }

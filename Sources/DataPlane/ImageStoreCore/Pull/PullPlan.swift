@@ -12,7 +12,7 @@ public struct PullPlan: Sendable {
     public let endpoint: RegistryEndpoint
     /// The repository's path at this endpoint, after `rewrite` rules.
     let path: String
-    /// The pod's credential that this route tries, if any.
+    /// The credential from the pod's pull secrets that is tried at this endpoint, if any.
     public let secret: RegistryCredential?
     let credential: RegistryCredential?
     /// Whether another endpoint is tried if this one fails.
@@ -44,8 +44,8 @@ public struct PullPlan: Sendable {
 
   public var route: EndpointWithCredential { routes[0] }
 
-  /// Advances to the next route that may succeed. If none is left, throws an error that lists the
-  /// failure of each endpoint.
+  /// Advances to the next endpoint and credential that may succeed. If none is left, throws an
+  /// error that lists the failure of each endpoint.
   public mutating func handleFailure(_ error: ImageError) throws(ImageError) {
     if case .host = error { throw error }
     if case .diskFull = error { throw error }

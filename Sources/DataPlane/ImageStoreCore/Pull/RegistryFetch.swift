@@ -7,7 +7,7 @@ import JSON
 //  content ──401 Bearer──▶ token ──200──▶ content ──200, 206──▶ the body is stored
 
 /// The sequence of requests that fetches one manifest or blob from one endpoint (OCI distribution
-/// specification, "Pulling"). The caller sends each `request` and reports the result.
+/// specification, "Pulling"). The caller sends each `nextRequest` and reports the result.
 public struct RegistryFetch: Sendable {
   private var url: URL
   private let route: PullPlan.EndpointWithCredential
@@ -193,7 +193,7 @@ public struct RegistryFetch: Sendable {
     if case .manifest(.tag) = resource { false } else { !isHead }
   }
 
-  /// The route's credential. The target of a redirect never gets it, even after a challenge.
+  /// The endpoint's credential. The target of a redirect never gets it, even after a challenge.
   private var credential: RegistryCredential? {
     challengeURL.hasSameOrigin(of: resourceURL) ? route.credential : nil
   }

@@ -45,7 +45,7 @@ public struct RegistrySettings: Sendable {
 
   public init() {}
 
-  /// Rejects unknown keys, because a misspelled key would send pulls to the wrong server.
+  /// Parses the file. Unknown keys are errors, because a typo would send pulls to the wrong server.
   public init(_ text: Bytes, file: String) throws(ImageError) {
     // This dialect keeps the spelling of an unquoted password such as 0123.
     var options = YAMLOptions()
@@ -211,12 +211,10 @@ extension RegistrySettings {
 }
 
 extension RegistrySettings {
-  /// The cluster's registry is always reached directly.
+  /// Returns the proxy for a URL, if any. The cluster's registry is always reached directly.
   public func proxy(for url: URL) throws(ImageError) -> HTTPProxy? {
     if [ClusterRegistry.address, ClusterRegistry.name].contains(url.host) { return nil }
-    do {
-      return try proxies.proxy(for: url)
-    } catch {
+    do { return try proxies.proxy(for: url) } catch {
       throw .settings(file: error.variable, reason: error.reason)
     }
   }

@@ -85,14 +85,11 @@ struct TarHeader {
       return .file(sizeBytes: try parseNonNegativeNumber(FieldRange.size, or: records["size"]))
     case "1": return .hardLink(to: TarPath(bytes: link))
     case "2": return .symbolicLink(to: link)
-    case "3":
-      return try .characterDevice(
-        major: parseNonNegativeNumber(FieldRange.major),
-        minor: parseNonNegativeNumber(FieldRange.minor))
-    case "4":
-      return try .blockDevice(
-        major: parseNonNegativeNumber(FieldRange.major),
-        minor: parseNonNegativeNumber(FieldRange.minor))
+    case "3", "4":
+      let major: UInt32 = try parseNonNegativeNumber(FieldRange.major)
+      let minor: UInt32 = try parseNonNegativeNumber(FieldRange.minor)
+      return type == "3"
+        ? .characterDevice(major: major, minor: minor) : .blockDevice(major: major, minor: minor)
     case "6": return .fifo
     case "S":
       throw .malformedTar(

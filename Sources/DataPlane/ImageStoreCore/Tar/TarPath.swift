@@ -11,7 +11,7 @@ public struct TarPath: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   public init(_ text: String) { self.init(bytes: Bytes(text)) }
 
-  /// A `..` at the root refers to the root, as it does in a container.
+  /// Normalizes a path. A `..` at the root refers to the root, as it does in a container.
   public init(bytes: Bytes) {
     var normalized: [Bytes] = []
     for part in Self.components(of: bytes.beforeZero) where part != "." {

@@ -22,10 +22,8 @@ public enum TarWriter {
   public static func fileHeaderAndPadding(
     _ path: TarPath, sizeBytes: Int64, mode: UInt32
   ) -> (header: Bytes, padding: Bytes) {
-    (
-      encodeHeader(path.description, type: "0", mode: mode, size: sizeBytes),
-      padding(after: sizeBytes)
-    )
+    let header = encodeHeader(path.description, type: "0", mode: mode, size: sizeBytes)
+    return (header, padding(after: sizeBytes))
   }
 
   private static func padding(after size: Int64) -> Bytes {

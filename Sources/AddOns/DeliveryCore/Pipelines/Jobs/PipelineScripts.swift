@@ -33,7 +33,7 @@ enum PipelineScripts {
     git --no-pager log -1 --format='commit %h by %an: %s'
     """#
 
-  /// Makes the source writable, because a test may run as any user and may write to it.
+  /// Like `fetch`, but makes the source writable, because a test may run as any user.
   static let fetchForTest = fetch + "\nchmod -R a+rwX ."
 
   /// Polls the branch, and exits with its commit as the result when that differs from the known

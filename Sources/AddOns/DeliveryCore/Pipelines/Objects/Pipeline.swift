@@ -96,7 +96,8 @@ public struct Pipeline: Sendable {
 extension JSONValue {
   var ownerMetadata: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
 
-  /// A UID prefix distinguishes the Job from that of a deleted object with the same name.
+  /// Returns the name of a Job that this object owns. A UID prefix distinguishes the Job from that
+  /// of a deleted object with the same name.
   func jobName(for step: String) -> String {
     "\(name)-\(step)-\(uid.prefix(5))"
   }

@@ -1,7 +1,7 @@
 public import JSON
 public import KubeClientCore
 
-/// A Release object, which tracks one commit through a pipeline and remains as a record afterwards.
+/// A Release object, which tracks one commit through a pipeline and is kept afterwards as history.
 public struct Release: Sendable {
   let object: JSONValue
   public let address: ObjectAddress

@@ -53,7 +53,7 @@ public struct ReleaseStatus: Hashable, Sendable {
     ])
   }
 
-  /// Returns the record of a stage, which is empty before the stage starts.
+  /// Returns the progress of a stage, which is empty before the stage starts.
   subscript(stage: Pipeline.Stage) -> StageRecord {
     stages.first { $0.name == stage.name } ?? StageRecord(["name": .string(stage.name)])
   }
@@ -72,8 +72,8 @@ public struct StageRecord: Hashable, Sendable {
     name = json["name"]?.string ?? ""
     phase = ReleasePhase(json.at("phase")) ?? .pending
     job = json["job"]?.string
-    startTime = json["startTime"]?.string.flatMap(WallTime.init(rfc3339:))
-    endTime = json["endTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    startTime = json["startTime"]?.time
+    endTime = json["endTime"]?.time
   }
 
   public var duration: Duration? {

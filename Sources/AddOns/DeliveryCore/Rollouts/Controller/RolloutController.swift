@@ -137,7 +137,7 @@ public struct RolloutController: Controller, Sendable {
 /// requests are sent again.
 struct RolloutResponses {
   var responses: [APIQuery: Result<Bytes, APIFailure>] = [:]
-  /// The reason why a plan was rejected, by its subject.
+  /// The reason why the API server rejected writes, by their key in `ReconcileResult.plans`.
   var rejections: [String: String] = [:]
 
   func responsesStillNeeded(for step: ReconcileResult) -> RolloutResponses? {

@@ -17,7 +17,7 @@ struct RolloutGateChecks {
   /// The Rollout's Jobs that have not been matched to a gate so far.
   private var unclaimedJobs: [JSONValue]
 
-  /// The label on a gate's Job. Its value is the name of the attempt.
+  /// The label on the Job of an analysis check. Its value is `RolloutAttempt.name`.
   static let attemptLabel = "keelson.dev/rollout-attempt"
   private static let queryPath =
     "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
@@ -91,8 +91,8 @@ struct RolloutGateChecks {
       "\(failed.reason.isEmpty ? "Failed" : failed.reason); run 'kubectl logs job/\(job.name)'")
   }
 
-  /// Deletes the Jobs that no gate needs. A finished Job is retained for its log until the next
-  /// attempt.
+  /// Deletes the Jobs that no analysis check needs. A finished Job is retained for its log until
+  /// the next rollout attempt.
   private mutating func removeUnclaimedJobs(during attempt: RolloutAttempt?) {
     for job in unclaimedJobs where !job.isBeingDeleted {
       let label = job.label(Self.attemptLabel)

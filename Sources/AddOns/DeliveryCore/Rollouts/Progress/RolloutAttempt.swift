@@ -33,7 +33,7 @@ struct RolloutAttempt: Hashable {
     if case .pause = step { stepStartTime != nil } else { false }
   }
 
-  /// The gates that still need measurements, each with a unique name for its next measurement.
+  /// The analysis checks that still need measurements, each with a unique name for the next one.
   var pendingRuns: [(name: String, run: GateRun)] {
     let ofStep = stepRuns.enumerated().filter { !$1.hasPassed }
     let ofBackground = backgroundRuns.enumerated().filter { _, run in
@@ -62,18 +62,16 @@ struct RolloutAttempt: Hashable {
   /// Records measurement results, which are keyed by the names in `pendingRuns`.
   mutating func record(_ measurements: [String: GateMeasurement], at now: WallTime) {
     for (position, run) in stepRuns.enumerated() {
-      guard let found = measurements[measurementName(of: run, at: "\(index)-\(position)")] else {
-        continue
-      }
-      stepRuns[position].record(found, at: now)
+      let name = measurementName(of: run, at: "\(index)-\(position)")
+      if let found = measurements[name] { stepRuns[position].record(found, at: now) }
     }
     for (position, run) in backgroundRuns.enumerated() {
-      guard let found = measurements[measurementName(of: run, at: "b\(position)")] else { continue }
-      backgroundRuns[position].record(found, at: now)
+      let name = measurementName(of: run, at: "b\(position)")
+      if let found = measurements[name] { backgroundRuns[position].record(found, at: now) }
     }
   }
 
-  /// Advances by as many steps as possible.
+  /// Advances through as many steps of the rollout strategy as possible.
   mutating func advance(_ workload: RolloutTarget, now: WallTime) -> Outcome {
     if let run = (stepRuns + backgroundRuns).first(where: \.hasFailed) {
       return .failed("gate \(run.gate.name) failed: \(run.lastResult)")
@@ -99,7 +97,7 @@ struct RolloutAttempt: Hashable {
     if isAtPause { moveToStep(to: index + 1) }
   }
 
-  /// Skips all remaining pauses and gates. The last step still waits for its pods.
+  /// Skips all remaining pauses and analysis checks. The last step still waits for its pods.
   mutating func skipToEnd() {
     moveToStep(to: strategy.steps.count - 1)
     backgroundRuns = []

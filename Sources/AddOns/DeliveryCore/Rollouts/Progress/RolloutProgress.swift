@@ -54,7 +54,7 @@ struct RolloutProgress: Hashable {
 
   // MARK: - Advancing
 
-  /// Updates the state from the Deployment's template, the gates and the time.
+  /// Updates the state from the Deployment's template, the analysis checks and the time.
   mutating func advance(_ workload: RolloutTarget, now: WallTime) {
     if let version = failed, workload[version] == nil { failed = nil }
     if let end = standbyEnd, end <= now { standbyEnd = nil }

@@ -65,7 +65,7 @@ struct RolloutGate: Hashable {
   }
 }
 
-/// The values of the `{{ }}` placeholders that a gate's query or Job may use.
+/// The values of the `{{ }}` placeholders that the query or Job of an analysis check may use.
 struct Placeholders {
   /// The ReplicaSet names, which are also the prefixes of their pods' names.
   var canary = ""

@@ -8,7 +8,7 @@ import JSON
 struct RolloutStrategy: Hashable {
   /// The last step always sets the weight 100.
   private(set) var steps: [Step] = []
-  /// The gates that are measured alongside the steps, from the step `backgroundStart` on.
+  /// The analysis checks that run alongside the steps, from the step `backgroundStart` on.
   private(set) var background: [RolloutGate] = []
   private(set) var backgroundStart = 0
   /// The Service that routes only to the new version.
@@ -25,7 +25,7 @@ struct RolloutStrategy: Hashable {
     /// A pause without a duration lasts until the user promotes the rollout.
     case pause(Duration?)
     case analysis([RolloutGate])
-    /// Waits until the background gates have passed, even if the earlier steps were short.
+    /// Waits until the background analysis checks have passed, however short the earlier steps are.
     case awaitBackgroundGates
   }
 

@@ -56,8 +56,8 @@ extension ComposeField {
     return Int((cores * 1000).rounded())
   }
 
-  /// A string is parsed as octal. A number is used as is, because the YAML parser has already
-  /// converted an octal literal such as `0440`.
+  /// Reads a file mode. A string is parsed as octal. A number is used as is, because the YAML
+  /// parser has already converted an octal literal such as `0440`.
   func fileMode() throws(ComposeFinding) -> Int {
     guard let written = scalar?.string else { return try integer(in: 0...0o777) }
     guard let mode = Int(written.replacing(bytes: "0o", with: ""), radix: 8),
@@ -96,7 +96,7 @@ extension ComposeField {
     return member
   }
 
-  /// A string is split as a shell would split it, but nothing is expanded.
+  /// Reads a command. A string is split as a POSIX shell would split it, but nothing is expanded.
   func commandWords() throws(ComposeFinding) -> [String] {
     if case .list = content { return try stringList() }
     var words: [String] = []

@@ -1,7 +1,7 @@
 import Base
 
 extension StringProtocol where SubSequence == Substring {
-  /// The tail is nil if there is no separator.
+  /// Splits at the first separator. `tail` is nil if there is no separator.
   public func splitOnce(at separator: Unicode.Scalar) -> (head: String, tail: String?) {
     guard let (head, tail) = split(atFirst: separator) else { return (String(self), nil) }
     return (String(head), String(tail))
@@ -14,11 +14,7 @@ enum ComposePath {
   static func resolve(_ path: String, in directory: String) -> String {
     var parts: [Substring] = []
     for part in (path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)").split(byte: "/") {
-      if part == ".." {
-        _ = parts.popLast()
-      } else if part != "." {
-        parts.append(part)
-      }
+      if part == ".." { _ = parts.popLast() } else if part != "." { parts.append(part) }
     }
     return "/" + parts.joined(separator: "/")
   }

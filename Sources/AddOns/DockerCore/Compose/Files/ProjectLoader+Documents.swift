@@ -10,8 +10,8 @@ extension ProjectLoader {
   mutating func mergeFiles(_ paths: [String], base: String, depth: Int) throws(ComposeFinding)
     -> ComposeField
   {
-    var merged = ComposeField([:], name: "top level") { _ in "\(displayPath(paths.first ?? base)):1"
-    }
+    let location = "\(displayPath(paths.first ?? base)):1"
+    var merged = ComposeField([:], name: "top level") { _ in location }
     for path in paths {
       let written = try loadDocument(at: path, base: base)
       var layer = written
@@ -106,9 +106,8 @@ extension ProjectLoader {
       base = ComposePath.directory(of: path)
       source = try loadDocument(at: path, base: base, for: file)
     }
-    let name = try LongSyntaxNormalizer.wrapInMapping(written, in: "service").requiredMember(
-      "service"
-    ).text()
+    let reference = LongSyntaxNormalizer.wrapInMapping(written, in: "service")
+    let name = try reference.requiredMember("service").text()
     guard let parent = source["services"]?[name] else {
       throw written.error("no such service: \(name)")
     }

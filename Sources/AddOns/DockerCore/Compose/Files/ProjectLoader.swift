@@ -178,14 +178,12 @@ public struct ProjectLoader {
   func displayPath(_ path: String) -> String { String(path.trimmingPrefix(directory + "/")) }
 
   func readFile(of path: String) throws(ComposeFinding) -> Bytes? {
-    do {
-      return try read(path)
-    } catch {
+    do { return try read(path) } catch {
       throw ComposeFinding(at: displayPath(path), "cannot read the file: \(error)")
     }
   }
 
-  /// If the file is missing, the error points to `field`.
+  /// Reads a file. If it is missing, the error has the location of `field`.
   func readContents(ofRequired path: String, for field: ComposeField? = nil) throws(ComposeFinding)
     -> Bytes
   {

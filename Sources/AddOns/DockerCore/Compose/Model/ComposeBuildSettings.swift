@@ -35,9 +35,8 @@ public struct ComposeBuildSettings: Hashable, Sendable {
     for entry in try field["secrets"]?.list() ?? [] {
       let name = try (entry["source"] ?? entry).text()
       let definition = document["secrets"]?[name]
-      let (file, variable) = (
-        try definition?["file"]?.text(), try definition?["environment"]?.text()
-      )
+      let file = try definition?["file"]?.text()
+      let variable = try definition?["environment"]?.text()
       guard let source = file.map(SecretSource.file) ?? variable.map(SecretSource.variable) else {
         throw entry.error(
           "declare \(name) in the top-level `secrets`, with `file` or `environment`")

@@ -107,8 +107,7 @@ public struct Project: Sendable {
 
   /// Returns the host names by which other services reach this service, as written.
   func hostNames(of service: Service) -> [String] {
-    let links = services.flatMap(\.dependencies).filter { $0.service == service.name }
-    return [service.name] + service.aliases + links.compactMap(\.alias)
+    [service.name] + service.aliases + dependencies(on: service).compactMap(\.alias)
   }
 
   /// Returns the service that a host name resolves to: the service of that name, or else the first

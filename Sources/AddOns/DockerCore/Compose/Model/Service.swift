@@ -76,7 +76,7 @@ public struct Service: Sendable {
   /// Whether the namespace must have the label `ComposeMetadata.sharing`.
   var needsSharing: Bool { !namespaces.owners.isEmpty || addresses?.annotations.isEmpty == false }
 
-  /// The number of retries after a failed run, or nil for no limit.
+  /// The number of retries after a container fails, or nil for no limit.
   var retries: Int? {
     switch restart {
     case .never, nil: 0
@@ -196,9 +196,8 @@ public struct Service: Sendable {
       mounts.append(Mount(source: .memory(bytesMax: size), target: "/dev/shm"))
     }
     for entry in try field["devices"]?.list() ?? [] {
-      let (path, access) = (
-        try entry.requiredMember("source").text(), try entry["permissions"]?.text() ?? "rwm"
-      )
+      let path = try entry.requiredMember("source").text()
+      let access = try entry["permissions"]?.text() ?? "rwm"
       guard path.hasPrefix(bytes: "/dev"), ContainerControl.isDeviceAccess(access) else {
         throw entry.unexpectedValueError("a path in /dev, and permissions such as rwm")
       }

@@ -41,9 +41,8 @@ public struct ServiceDependency: Sendable {
       guard !text.hasPrefix("container:") else {
         throw entry.unsupportedError("a `container:` reference; specify a service in this project")
       }
-      all.append(
-        ServiceDependency(
-          service: text.trimmingPrefix("service:").splitOnce(at: ":").head, field: entry))
+      let name = text.trimmingPrefix("service:").splitOnce(at: ":").head
+      all.append(ServiceDependency(service: name, field: entry))
     }
     return all
   }

@@ -83,13 +83,13 @@ struct ServicePodSettings {
         servers.warning(
           "has no effect: the cluster DNS server forwards queries to the host's DNS servers"))
     }
-    let options = try service["dns_opt"]?.stringList().map { $0.splitOnce(at: ":") } ?? []
+    let options = try (service["dns_opt"]?.stringList() ?? []).map { $0.splitOnce(at: ":") }
+      .map {
+        JSONValue.omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)])
+      }
     pod.json["dnsConfig"] = .omittingEmpty([
       "searches": .stringArray(try service["dns_search"]?.stringList() ?? []),
-      "options": .array(
-        options.map {
-          .omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)])
-        }),
+      "options": .array(options),
     ])
     for host in service["extra_hosts"]?.members ?? [] {
       hosts += try host.stringList().map {

@@ -15,12 +15,10 @@ extension ProjectTranslation {
       selector[ComposeMetadata.service] = KubernetesNames.dnsLabel(owner)
     }
     let spec: JSONValue = [
-      "clusterIP": "None", "publishNotReadyAddresses": true,
-      "selector": .dictionary(selector),
+      "clusterIP": "None", "publishNotReadyAddresses": true, "selector": .dictionary(selector),
     ]
-    return ([service.objectName] + aliases.compactMap(KubernetesNames.serviceName)).distinct(
-      by: \.self
-    ).map {
+    let names = [service.objectName] + aliases.compactMap(KubernetesNames.serviceName)
+    return names.distinct(by: \.self).map {
       makeObject("v1", "Service", named: $0, labels: labels(of: service), ["spec": spec])
     }
   }

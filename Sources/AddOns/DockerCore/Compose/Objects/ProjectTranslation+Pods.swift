@@ -118,15 +118,13 @@ extension ProjectTranslation {
     let ports = (service.ports + additional.distinct(by: \.self)).map { port in
       JSONValue.omittingEmpty([
         "containerPort": .integer(port.target), "protocol": .string(port.transport),
-        "hostPort": port.published.map(JSONValue.integer) ?? .null,
-        "hostIP": .optionalString(port.hostAddress),
+        "hostPort": .integer(port.published), "hostIP": .optionalString(port.hostAddress),
       ])
     }
     return .array(ports)
   }
 
-  /// The health check is not a liveness probe, because Docker does not restart unhealthy
-  /// containers.
+  /// A health check is only a readiness probe, because Docker never restarts unhealthy containers.
   private func readinessProbe(_ check: ComposeHealthCheck) -> JSONValue {
     [
       "exec": ["command": .stringArray(check.command)],

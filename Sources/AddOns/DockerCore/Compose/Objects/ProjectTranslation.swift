@@ -36,9 +36,8 @@ public struct ProjectTranslation: Sendable {
   /// The objects that must exist before the first pod starts.
   public var supportingObjects: [JSONValue] {
     let network = project.services.flatMap {
-      hostNameServices(of: $0) + [nodePortService(of: $0)].compactMap(\.self) + [
-        networkPolicy(of: $0)
-      ]
+      hostNameServices(of: $0)
+        + [nodePortService(of: $0), networkPolicy(of: $0)].compactMap(\.self)
     }
     let usedNames = Set(network.map(\.name))
     return fileObjects + network
@@ -63,14 +62,15 @@ public struct ProjectTranslation: Sendable {
       isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
       labels: labels(of: service),
       ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
-    return JSONMergePatch.apply(
-      ["metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]]], to: workload)
+    return workload.merging([
+      "metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]],
+    ])
   }
 
   /// Returns the annotations that let `start` and `stop` work without the Compose file.
   private func annotations(of service: Service) -> [String: String] {
-    var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
-    { $1 }
+    var annotations = nameAnnotations(service.name)
+    annotations.merge(service.imageReport?.annotations ?? [:]) { $1 }
     let conditions = service.dependencies.filter(\.isRequired).map {
       (KubernetesNames.dnsLabel($0.service), $0.condition.rawValue)
     }
@@ -112,7 +112,7 @@ public struct ProjectTranslation: Sendable {
     let spec: JSONValue = [
       "parallelism": .integer(service.replicas), "completions": .integer(service.replicas),
       "backoffLimit": .integer(service.retries ?? Int(Int32.max)),
-      "template": JSONMergePatch.apply(restarts, to: template),
+      "template": template.merging(restarts),
     ]
     guard service.replicas > 1 else { return spec }
     // One replica's failure must not stop the others.
@@ -132,8 +132,7 @@ public struct ProjectTranslation: Sendable {
     _ apiVersion: String, _ kind: String, named name: String, labels: [String: String],
     _ fields: JSONValue
   ) -> JSONValue {
-    let address = ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
-    let head = address.makeObject(["metadata": ["labels": .dictionary(labels)]])
-    return JSONMergePatch.apply(fields, to: head)
+    ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
+      .makeObject(["metadata": ["labels": .dictionary(labels)]]).merging(fields)
   }
 }

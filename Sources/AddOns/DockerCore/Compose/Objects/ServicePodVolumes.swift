@@ -15,9 +15,8 @@ struct ServicePodVolumes {
       var (key, subpath) = ("subPath", mount.subpath)
       let suffix = subpath.map { "/" + $0 } ?? ""
       if service.isMountedPerReplica(mount) {
-        (key, subpath) = (
-          "subPathExpr", "$(\(Self.indexVariable))" + ProjectTranslation.escapingVariables(suffix)
-        )
+        key = "subPathExpr"
+        subpath = "$(\(Self.indexVariable))" + ProjectTranslation.escapingVariables(suffix)
       } else if mount.volume?.hasReplicaDirectories == true {
         subpath = "0" + suffix
       }
@@ -46,9 +45,9 @@ struct ServicePodVolumes {
 
   private mutating func addVolume(_ source: JSONValue, named name: String, mount: JSONValue) {
     let named: JSONValue = ["name": .string(name)]
-    let volume = JSONMergePatch.apply(source, to: named)
+    let volume = named.merging(source)
     if !volumes.contains(volume) { volumes.append(volume) }
-    mounts.append(JSONMergePatch.apply(mount, to: named))
+    mounts.append(named.merging(mount))
   }
 
   private static func volumeName(for target: String) -> String {

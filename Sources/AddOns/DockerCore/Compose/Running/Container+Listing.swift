@@ -13,7 +13,7 @@ extension Container {
     public var description: String { "\(address):\(published)->\(target)/\(transport)" }
   }
 
-  /// The project's Services have the node ports.
+  /// Returns the container's host ports, and its node ports from the project's Services.
   public func publishedPorts(_ services: [JSONValue]) -> [PublishedPort] {
     guard !isFinished else { return [] }
     let fixed = spec.ports.filter { $0.hostPort != 0 }.map {

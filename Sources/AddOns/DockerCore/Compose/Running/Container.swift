@@ -69,10 +69,8 @@ public struct Container: Hashable, Sendable {
     }
     if pod.phase == "Failed" { return .stuck(reason: messageOrReason(pod.message, pod.reason)) }
     let unscheduled = pod.conditions.first { $0.reason == "Unschedulable" } ?? .empty
-    let (message, cause) =
-      container.state.waiting.map { ($0.message, $0.reason) } ?? (
-        unscheduled.message, unscheduled.reason
-      )
+    let message = container.state.waiting?.message ?? unscheduled.message
+    let cause = container.state.waiting?.reason ?? unscheduled.reason
     let reason = messageOrReason(message, cause)
     let isPermanent =
       permanentReasons.contains(cause)

@@ -57,7 +57,7 @@ public struct ImageVolumes: Sendable {
       ["spec": translation.podTemplate(of: service).at("spec").helperPodSpec(container: container)])
   }
 
-  /// `inspected` has a report for each image name.
+  /// Adds the images' volumes and health checks to the services. `inspected` is by image name.
   public mutating func addMounts(_ inspected: [String: InspectedImageSettings])
     throws(ComposeFinding)
   {

@@ -24,16 +24,15 @@ public struct InspectedImageSettings: Sendable {
     volumes = Set(paths.map { ComposePath.resolve($0, in: "/") }).sorted().filter { path in
       path.split(byte: "/").first.map { !["dev", "proc", "sys"].contains($0) } ?? false
     }
-    (healthCheck, id) = (JSONValue(annotation: entries[false]?.first), status.imageID)
+    (healthCheck, id) = (JSONValue(parsingOrNull: entries[false]?.first), status.imageID)
   }
 
   init?(workload: JSONValue) {
-    guard let paths = JSONValue(annotation: workload.annotation(ComposeMetadata.imageVolumes)).array
-    else {
+    guard let paths = workload.jsonAnnotation(ComposeMetadata.imageVolumes).array else {
       return nil
     }
     volumes = paths.compactMap(\.string)
-    healthCheck = JSONValue(annotation: workload.annotation(ComposeMetadata.imageHealthCheck))
+    healthCheck = workload.jsonAnnotation(ComposeMetadata.imageHealthCheck)
   }
 
   var annotations: [String: String] {
@@ -46,5 +45,9 @@ public struct InspectedImageSettings: Sendable {
 
 extension JSONValue {
   /// Parses a JSON annotation. The result is null if the annotation is absent or invalid.
-  init(annotation text: String?) { self = (try? JSONValue(parsing: Bytes(text ?? ""))) ?? .null }
+  func jsonAnnotation(_ key: String) -> JSONValue { JSONValue(parsingOrNull: annotation(key)) }
+
+  fileprivate init(parsingOrNull text: String?) {
+    self = (try? JSONValue(parsing: Bytes(text ?? ""))) ?? .null
+  }
 }

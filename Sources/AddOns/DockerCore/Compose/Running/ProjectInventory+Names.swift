@@ -8,9 +8,8 @@ public import KubeClientCore
 extension ProjectInventory {
   public func conflictingProjectName(otherThan givenName: String) -> String? {
     objects.values.filter { $0.label(ComposeMetadata.project) == project }
-      .compactMap { $0.annotation(ComposeMetadata.projectName) }.filter {
-        !$0.hasSameBytes(of: givenName)
-      }.min()
+      .compactMap { $0.annotation(ComposeMetadata.projectName) }
+      .filter { !$0.hasSameBytes(of: givenName) }.min()
   }
 
   /// Returns errors for volumes and services whose objects already exist under a different original

@@ -30,10 +30,9 @@ public struct ProjectInventory: Sendable {
 
   public mutating func addObjects(_ list: [JSONValue], of collection: ObjectAddress) {
     for object in list {
-      let name = object.name
-      objects[
-        ObjectAddress(collection.apiVersion, collection.kind, namespace: project, name: name)] =
-        object
+      let address = ObjectAddress(
+        collection.apiVersion, collection.kind, namespace: project, name: object.name)
+      objects[address] = object
       if collection.kind == "Pod" { addSavedWorkload(from: object) }
     }
   }
@@ -42,7 +41,7 @@ public struct ProjectInventory: Sendable {
     guard pod.label(ComposeMetadata.project) == project,
       let name = pod.label(ComposeMetadata.placeholder)
     else { return }
-    let saved = JSONValue(annotation: pod.annotation(ComposeMetadata.savedWorkload))
+    let saved = pod.jsonAnnotation(ComposeMetadata.savedWorkload)
     let addresses = workloadAddresses(named: name)
     guard let address = ObjectAddress(of: saved), addresses.contains(address),
       !addresses.contains(where: objects.keys.contains)
@@ -77,11 +76,10 @@ public struct ProjectInventory: Sendable {
           "already exists and is not part of this project; choose another project name with -p"))
     }
     for volume in translation.volumes where volume.isExternal {
-      guard !objects.keys.contains(claimAddress(of: volume)) else { continue }
+      let claim = claimAddress(of: volume)
+      guard !objects.keys.contains(claim) else { continue }
       findings.append(
-        ComposeFinding(
-          at: volume.location, "external volume not found; create \(claimAddress(of: volume)) first"
-        ))
+        ComposeFinding(at: volume.location, "external volume not found; create \(claim) first"))
     }
     for file in translation.project.services.flatMap(\.files) where file.isExternal {
       let address = ObjectAddress(
@@ -99,7 +97,7 @@ public struct ProjectInventory: Sendable {
   }
 
   /// Returns the objects to delete before the services start: objects that are no longer needed,
-  /// changed or finished Jobs, stuck workloads, and the helper pods of an interrupted run.
+  /// changed or finished Jobs, stuck workloads, and the temporary pods of an interrupted command.
   public func staleObjects(for translation: ProjectTranslation, recreating: Bool) -> [ObjectAddress]
   {
     let services = Set(translation.project.services.map(\.objectName))

@@ -25,17 +25,12 @@ public struct RemovalPlan: Sendable {
   public init(
     _ declared: DeclaredNames?, in inventory: ProjectInventory, withVolumes: Bool, withOrphans: Bool
   ) {
-    let oneOffs = inventory.workloads.filter(\.isOneOff)
-    let services =
-      withOrphans
-      ? nil
-      : declared.map { declared in
-        declared.services
-          + oneOffs.filter {
-            !$0.isActive
-              || declared.services.contains($0.object.annotation(ComposeMetadata.oneOff) ?? "")
-          }.map(\.name)
+    let services = (withOrphans ? nil : declared?.services).map { names in
+      let oneOffs = inventory.workloads.filter(\.isOneOff).filter {
+        !$0.isActive || names.contains($0.object.annotation(ComposeMetadata.oneOff) ?? "")
       }
+      return names + oneOffs.map(\.name)
+    }
     let orphans = inventory.topLevelObjects { address, found in
       ProjectInventory.workloadKinds.contains(address.kind) && !found.hasOriginalName(in: services)
     }

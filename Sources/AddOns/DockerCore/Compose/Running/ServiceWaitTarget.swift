@@ -12,7 +12,7 @@ public struct ServiceWaitTarget: Sendable {
 
   public enum Progress: Hashable, Sendable {
     case waiting(String)
-    /// The service has reached the goal. The text describes the service's state.
+    /// The service has reached the awaited state, which the text describes.
     case reached(String)
     case failed(String)
 
@@ -23,17 +23,15 @@ public struct ServiceWaitTarget: Sendable {
     }
   }
 
-  /// Creates a goal that considers only the pods of this version of the workload.
+  /// Creates a wait condition that considers only the pods of this version of the workload.
   public init(_ condition: ServiceDependency.Condition, of service: Service, workload: JSONValue) {
-    (self.service, self.condition, self.workload, replicas) = (
-      service.objectName, condition, workload, service.replicas
-    )
+    (self.service, self.condition) = (service.objectName, condition)
+    (self.workload, replicas) = (workload, service.replicas)
   }
 
   public init(_ condition: ServiceDependency.Condition, of existing: ServiceWorkload) {
-    (service, self.condition, workload, replicas) = (
-      existing.address.name, condition, existing.object, existing.replicas
-    )
+    (service, self.condition) = (existing.address.name, condition)
+    (workload, replicas) = (existing.object, existing.replicas)
   }
 
   private var spec: AnyKind.WorkloadSpec { AnyKind.Workload(value: workload).spec }

@@ -47,13 +47,11 @@ public struct ServiceWorkload: Sendable {
   /// The conditions that the service waits for before it starts, by the object name of each
   /// dependency.
   public var dependencies: [String: ServiceDependency.Condition] {
-    (JSONValue(annotation: object.annotation(ComposeMetadata.dependencies)).object?.strings ?? [:])
+    (object.jsonAnnotation(ComposeMetadata.dependencies).object?.strings ?? [:])
       .compactMapValues(ServiceDependency.Condition.init)
   }
 
-  private var stopRecord: JSONValue {
-    JSONValue(annotation: object.annotation(ComposeMetadata.stopped))
-  }
+  private var stopRecord: JSONValue { object.jsonAnnotation(ComposeMetadata.stopped) }
 
   /// The containers whose pods were deleted when the service was stopped.
   public var stoppedContainers: [Container] {
@@ -235,9 +233,8 @@ extension ProjectInventory {
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(
       grouping: pods.sorted { ($0.pod.count, $0.pod) < ($1.pod.count, $1.pod) }, by: \.service)
-    return topLevelObjects { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
-      $0.name < $1.name
-    }.map {
+    let addresses = topLevelObjects { address, _ in Self.workloadKinds.contains(address.kind) }
+    return addresses.sorted { $0.name < $1.name }.map {
       ServiceWorkload(
         address: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:],
         isDeleted: deleted.contains($0))

@@ -63,10 +63,10 @@ public struct RoutingMesh {
       throw .portInUse(number, by: "a system service on the nodes")
     }
     for other in state.networkServices where !spec.owns(other) {
-      let usedPorts = PublishedPort.publishedPorts(of: other).filter {
-        $0.transport == port.transport.lowercased()
+      let isUsed = PublishedPort.publishedPorts(of: other).contains {
+        $0.transport == port.transport.lowercased() && $0.number == number
       }
-      guard usedPorts.contains(where: { $0.number == number }) else { continue }
+      guard isUsed else { continue }
       let owner = state.services.first { $0.spec.owns(other) }?.name
       throw .portInUse(
         number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")

@@ -181,6 +181,6 @@ extension JSONValue {
   fileprivate var isHeadless: Bool { self[at: "spec.clusterIP"] == "None" }
 
   fileprivate var withManagedLabel: JSONValue {
-    JSONMergePatch.apply(["metadata": ["labels": [SwarmMetadata.managed: ""]]], to: self)
+    merging(["metadata": ["labels": [SwarmMetadata.managed: ""]]])
   }
 }

@@ -1,7 +1,7 @@
 public import JSON
 public import KubeClientCore
 
-/// The cluster objects that a plan depends on. Each has its `apiVersion` and `kind`.
+/// The cluster objects that a `ServicePlan` depends on. Each has its `apiVersion` and `kind`.
 public struct SwarmState: Sendable {
   public var nodes: [SwarmNode] = []
   public var services: [SwarmService] = []
@@ -59,9 +59,8 @@ public struct SwarmState: Sendable {
   /// Returns the objects of a service. The workload is last, so that an interrupted removal can be
   /// repeated.
   public func objectAddresses(of spec: SwarmServiceSpec) -> [ObjectAddress] {
-    (networkServices + supportingObjects).filter(spec.owns).compactMap(ObjectAddress.init(of:)) + [
-      spec.workload
-    ]
+    let owned = (networkServices + supportingObjects).filter(spec.owns)
+    return owned.compactMap(ObjectAddress.init(of:)) + [spec.workload]
   }
 
   /// Returns the addresses of a secret's or config's copies, followed by the address of the
@@ -76,8 +75,7 @@ public struct SwarmState: Sendable {
     let copies = supportingObjects.filter {
       $0.objectLabels[SwarmMetadata.copyOf] == file.address.name
     }
-    return copies.compactMap(ObjectAddress.init(of:)).filter { $0.kind == file.address.kind } + [
-      file.address
-    ]
+    let addresses = copies.compactMap(ObjectAddress.init(of:))
+    return addresses.filter { $0.kind == file.address.kind } + [file.address]
   }
 }

@@ -26,8 +26,7 @@ extension JSONValue {
   var dockerResources: JSONValue {
     let (cores, memory) = (Quantity(json: self["cpu"]), Quantity(json: self["memory"]))
     return [
-      "NanoCPUs": .integer(Int(cores?.nanoValue ?? 0)),
-      "MemoryBytes": .integer(Int(memory?.value ?? 0)),
+      "NanoCPUs": .integer(cores?.nanoValue ?? 0), "MemoryBytes": .integer(memory?.value ?? 0),
     ]
   }
 }

@@ -17,9 +17,7 @@ public protocol SwarmResource: Sendable {
 
 extension SwarmResource {
   /// The first 25 characters of the object's UID, which is the length of Docker's IDs.
-  public var id: String {
-    String(object[at: "metadata.uid"].plainText.filter { $0 != "-" }.prefix(25))
-  }
+  public var id: String { String(object.uid.filter { $0 != "-" }.prefix(25)) }
 
   var createdAt: JSONValue { object[at: "metadata.creationTimestamp"] }
 
@@ -35,7 +33,7 @@ extension SwarmResource {
       "Version": ["Index": .integer(object[at: "metadata.resourceVersion"].integer)],
       "CreatedAt": createdAt, "UpdatedAt": updatedAt,
     ]
-    return JSONMergePatch.apply(fields, to: head)
+    return head.merging(fields)
   }
 
   fileprivate func matchesFilter(_ key: String, _ value: String) -> Bool {

@@ -3,7 +3,7 @@ public import JSON
 import KubeClientCore
 
 /// A Deployment or DaemonSet that was created from a `SwarmServiceSpec`, which is stored in its
-/// record annotation.
+/// annotation `SwarmMetadata.record`.
 public struct SwarmService: SwarmResource {
   public let object: JSONValue
   public private(set) var spec: SwarmServiceSpec

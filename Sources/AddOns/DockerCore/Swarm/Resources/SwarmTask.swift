@@ -12,11 +12,8 @@ public struct SwarmTask: SwarmResource {
   /// replicated service are numbered by age, with terminating pods last.
   public static func tasks(of service: SwarmService, among pods: [JSONValue]) -> [SwarmTask] {
     func sortKey(_ pod: JSONValue) -> (String, String, String) {
-      let metadata = pod[at: "metadata"]
-      let (deleted, created) = (
-        metadata[at: "deletionTimestamp"], metadata[at: "creationTimestamp"]
-      )
-      return (deleted.plainText, created.plainText, pod.name)
+      let deleted = pod[at: "metadata.deletionTimestamp"].plainText
+      return (deleted, pod[at: "metadata.creationTimestamp"].plainText, pod.name)
     }
     return pods.filter(service.spec.owns).sorted { sortKey($0) < sortKey($1) }.enumerated().map {
       index, pod in
@@ -35,7 +32,7 @@ public struct SwarmTask: SwarmResource {
   var hasTerminated: Bool {
     ["Failed", "Succeeded"].contains(object[at: "status.phase"].plainText)
   }
-  var isTerminating: Bool { !object[at: "metadata.deletionTimestamp"].isNull }
+  var isTerminating: Bool { object.isBeingDeleted }
   var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
 
   /// The reason why the container could not start or has exited. It is nil once the container is

@@ -32,8 +32,7 @@ enum RepeatedFlagSyntax {
     }
   }
 
-  /// As in Docker, a port or a mount is identified by its target, and a missing entry is not an
-  /// error.
+  /// Removes an entry, if it exists. As in Docker, a port or a mount is identified by its target.
   func remove(_ value: String, from collection: inout JSONValue) {
     func drop(where matches: (JSONValue) -> Bool) {
       collection = .array(collection.elements.filter { !matches($0) })

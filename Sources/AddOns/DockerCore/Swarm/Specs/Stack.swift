@@ -65,8 +65,7 @@ public struct Stack: Sendable {
         let labels = ["\(SwarmMetadata.stack)=\(name)"]
         files.append(try SwarmSecretOrConfig(kind, name: source, labels: labels, content: content))
       }
-      return JSONMergePatch.apply(
-        ["source": .string(source), "target": .string(mount.target)], to: entry)
+      return entry.merging(["source": .string(source), "target": .string(mount.target)])
     }
   }
 }

@@ -113,9 +113,8 @@ private struct Constraint {
   private func roleRequirement(among nodes: [SwarmNode]) -> NodeLabelRequirement {
     let wantsManager = isEqual == (value == "manager")
     let label = SwarmNode.controlLabel
-    if let actingManager = nodes.first(where: {
-      $0.isManager && $0.object.objectLabels[label] == nil
-    }) {
+    let actingManager = nodes.first { $0.isManager && $0.object.objectLabels[label] == nil }
+    if let actingManager {
       return NodeLabelRequirement(
         label: SwarmNode.nameLabel, value: actingManager.name, mustMatch: wantsManager)
     }

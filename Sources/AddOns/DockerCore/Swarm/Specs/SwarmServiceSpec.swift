@@ -56,14 +56,20 @@ public struct SwarmServiceSpec: Hashable, Sendable {
     settings[at: kind.section].elements.map { $0[at: "source"].plainText }
   }
 
+  private var volumeNames: [String] {
+    let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
+    return volumes.compactMap { $0[at: "source"].string }
+  }
+
+  private var networkNames: [String] { settings[at: "networks"].entries.keys.sorted() }
+
   /// Returns a project with only this service and the declarations that it uses.
   func singleServiceProject() throws(ComposeFinding) -> Project {
     var document: JSONValue = ["name": .string(namespace), "services": [key: settings]]
-    let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
-    for name in volumes.compactMap({ $0[at: "source"].string }) {
+    for name in volumeNames {
       document[at: "volumes"][key: name] = definitions[at: "volumes"][name] ?? [:]
     }
-    for name in settings[at: "networks"].entries.keys.sorted() + ["default"] {
+    for name in networkNames + ["default"] {
       document[at: "networks"][key: name] = definitions[at: "networks"][name] ?? [:]
     }
     for kind in SwarmSecretOrConfig.Kind.allCases {
@@ -82,10 +88,7 @@ public struct SwarmServiceSpec: Hashable, Sendable {
   /// file instead.
   var sharedNames: [(noun: String, name: String)] {
     if let stack { return [("stack", stack)] }
-    let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
-    let names = volumes.compactMap { $0[at: "source"].string }.map { (noun: "volume", name: $0) }
-    return names
-      + settings[at: "networks"].entries.keys.sorted().map { (noun: "network", name: $0) }
+    return volumeNames.map { ("volume", $0) } + networkNames.map { ("network", $0) }
   }
 }
 

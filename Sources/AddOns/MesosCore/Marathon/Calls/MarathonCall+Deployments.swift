@@ -59,8 +59,8 @@ extension MarathonCall {
   /// are any, unless the call is forced.
   private func overriddenDeploymentIDs(by deployment: Deployment) throws(MarathonError) -> [String]
   {
-    let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }.map(
-      \.id)
+    let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }
+      .map(\.id)
     guard ids.isEmpty || request.booleanParameter("force") == true else {
       throw MarathonError(
         .conflict, "App is locked by one or more deployments. Wait, or add ?force=true.",
@@ -77,9 +77,8 @@ extension MarathonCall {
     var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
     var objects: [AppWorkload.DesiredObject] = []
     for app in deployment.apps.sorted(by: { $0.key < $1.key }).compactMap(\.value) {
-      if let verb = try MarathonRoute(
-        app.id.segments.map(String.init), verbs: MarathonRoute.appVerbs
-      ).verb {
+      let segments = app.id.segments.map(String.init)
+      if let verb = try MarathonRoute(segments, verbs: MarathonRoute.appVerbs).verb {
         throw .invalid("/id", "must not end with \(verb), which is reserved by the API")
       }
       if let other = owners.updateValue(app.id, forKey: app.id.objectName), other != app.id {

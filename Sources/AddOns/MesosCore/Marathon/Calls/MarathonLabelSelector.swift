@@ -60,7 +60,7 @@ struct MarathonLabelSelector {
     }
   }
 
-  /// A backslash escapes the next character.
+  /// Splits a selector into words and signs. A backslash escapes the next character.
   private static func tokens(in text: String) -> [Token] {
     var tokens: [Token] = []
     var (rest, word) = (text[...], "")

@@ -42,11 +42,9 @@ public struct MarathonRequest: Sendable {
     Set(query.values(of: "embed").compactMap { $0.split(byte: ".").last.map(String.init) })
   }
 
-  /// As in Marathon, null means a missing field, and the last duplicate key wins.
+  /// Parses the JSON. As in Marathon, null means a missing field, and the last duplicate key wins.
   func parseBody() throws(MarathonError) -> JSONValue {
-    var options = JSONOptions()
-    options.depthMax = 64
-    options.duplicateMembers = .lastWins
+    let options = JSONOptions(depthMax: 64, duplicateMembers: .lastWins)
     do {
       let text = body.hasPrefix("\u{FEFF}") ? body.dropFirst(3) : body
       return try JSONValue(parsing: text, options: options).canonical

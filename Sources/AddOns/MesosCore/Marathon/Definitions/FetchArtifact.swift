@@ -1,6 +1,6 @@
 import Base
 
-/// A file that is fetched into a task's sandbox. The task's pod fetches it, never this process.
+/// A file that a task's pod downloads into its sandbox. The add-on itself downloads nothing.
 struct FetchArtifact: Equatable {
   /// The shell commands that fetch the file into the working directory.
   let commands: [String]

@@ -70,9 +70,8 @@ struct TaskTemplate: Equatable {
       setEnvironmentVariable("MARATHON_APP_RESOURCE_\(name.uppercased())", "\(value)")
       return value == 0 ? .null : .string("\(max(Int((value * factor).rounded()), 1))\(unit)")
     }
-    let (cpus, memory) = (
-      readQuantity("cpus", times: 1000, unit: "m"), readQuantity("mem", unit: "Mi")
-    )
+    let cpus = readQuantity("cpus", times: 1000, unit: "m")
+    let memory = readQuantity("mem", unit: "Mi")
     let (disk, gpus) = (readQuantity("disk", unit: "Mi"), readQuantity("gpus", unit: ""))
     setContainerFields([
       "resources": [
@@ -126,10 +125,11 @@ struct TaskTemplate: Equatable {
       let (key, value) = (parameter["key"].required.text ?? "", parameter["value"].text ?? "")
       switch key {
       case "env":
-        setEnvironmentVariable(value.splitOnce(at: "=").before, value.splitOnce(at: "=").after)
+        let (name, text) = value.splitOnce(at: "=")
+        setEnvironmentVariable(name, text)
       case "add-host":
-        hostNames[value.splitOnce(at: ":").after, default: []].append(
-          value.splitOnce(at: ":").before)
+        let (name, address) = value.splitOnce(at: ":")
+        hostNames[address, default: []].append(name)
       case "cap-add", "cap-drop":
         capabilities[key.splitOnce(at: "-").after, default: []].append(value)
       case "hostname": setPodFields(["hostname": .string(value)])
@@ -171,7 +171,7 @@ struct TaskTemplate: Equatable {
   }
 
   private mutating func setContainerFields(_ fields: JSONValue) {
-    containerFields = JSONMergePatch.apply(fields, to: containerFields)
+    containerFields = containerFields.merging(fields)
   }
 
   private mutating func setPodFields(_ fields: JSONValue) {

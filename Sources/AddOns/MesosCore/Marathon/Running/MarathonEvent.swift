@@ -25,8 +25,7 @@ public struct MarathonEvent: Sendable {
   }
 }
 
-/// Derives events from the differences between two reports, so that events also cover changes made
-/// with kubectl.
+/// Derives events by comparing two snapshots, so that events also cover changes made with kubectl.
 extension MarathonJSONRenderer {
   func events(since old: MarathonJSONRenderer) -> [MarathonEvent] {
     let running = Dictionary(old.view.history.running.map { ($0.number, $0) }) { $1 }

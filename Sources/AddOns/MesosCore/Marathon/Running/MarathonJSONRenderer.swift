@@ -155,10 +155,9 @@ struct MarathonJSONRenderer {
     let tasks = view.tasks[app.id, default: []].filter { $0.version == app.taskVersion }
     let missing = app.definition.instances - tasks.count { $0.state == .running }
     guard missing > 0 else { return .null }
-    let replicaFailure = view.cache.object(of: .workloads, named: app.id.objectName)?.condition(
-      "ReplicaFailure")
-    let reasons = Set(
-      (tasks.map(\.waitingReason) + [replicaFailure?["message"]?.string]).compactMap(\.self))
+    let workload = view.cache.object(of: .workloads, named: app.id.objectName)
+    let failure = workload?.condition("ReplicaFailure")["message"]?.string
+    let reasons = Set((tasks.map(\.waitingReason) + [failure]).compactMap(\.self))
     let delay: JSONValue = [
       "timeLeftSeconds": .integer(tasks.map { $0.remainingBackoffSeconds(after: now) }.max() ?? 0),
       "overdue": .bool(!tasks.contains(where: \.isDelayed)),

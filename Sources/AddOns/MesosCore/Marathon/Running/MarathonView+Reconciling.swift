@@ -3,7 +3,7 @@ import JSON
 import KubeClientCore
 
 extension MarathonView {
-  /// Returns the writes that make the objects match the tree, and advance the deployments.
+  /// Returns the writes that make the objects match the apps, and advance the Marathon deployments.
   func reconcile() -> ReconcileResult {
     var step = ReconcileResult()
     guard corruption == nil else { return step }
@@ -62,8 +62,8 @@ extension MarathonView {
   }
 
   private func hasScaledDown(_ id: PathID) -> Bool {
-    tasks[id, default: []].count { $0.state != .killing } <= tree.apps[id]?.definition.instances
-      ?? 0
+    let instances = tree.apps[id]?.definition.instances ?? 0
+    return tasks[id, default: []].count { $0.state != .killing } <= instances
   }
 
   /// Returns whether the app has exactly its desired tasks, and all of them are ready.

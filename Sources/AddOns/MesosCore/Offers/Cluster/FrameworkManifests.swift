@@ -1,7 +1,7 @@
 import JSON
 import KubeClientCore
 
-/// Builds the objects of one framework: its record, and the pods of its offers and tasks.
+/// Builds the objects of one framework: its ConfigMap, and the pods of its offers and tasks.
 struct FrameworkManifests {
   let framework: String
   let cluster: OffersClusterSnapshot
@@ -73,7 +73,7 @@ struct FrameworkManifests {
       "affinity": ["nodeAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": required]],
       "restartPolicy": "Never", "automountServiceAccountToken": false, "enableServiceLinks": false,
     ]
-    return JSONMergePatch.apply(spec, to: shared)
+    return shared.merging(spec)
   }
 
   /// Escapes a string, because Kubernetes expands `$(NAME)` and `$$` in commands and variables, and

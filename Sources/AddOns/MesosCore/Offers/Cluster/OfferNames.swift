@@ -2,7 +2,8 @@ import KubeClientCore
 
 /// The namespaces, labels and other names that the add-on `offers` uses.
 public enum OfferNames {
-  /// The namespace of reservations and framework records. Frameworks have no permissions in it.
+  /// The namespace of the frameworks' ConfigMaps and of the pods that reserve capacity for offers.
+  /// Frameworks have no permissions in it.
   public static let ownNamespace = "keelson-offers"
   public static let taskNamespace = "mesos"
   public static let offerPriorityClass = "mesos-offer"

@@ -28,8 +28,8 @@ extension Framework {
     }
   }
 
-  /// The framework is not offered the same resources again for at least a second, so that other
-  /// frameworks get offers.
+  /// Declines an offer. The framework is not offered the same resources again for at least a
+  /// second, so that other frameworks get offers.
   mutating func decline(_ offer: Offer, seconds: Int64, now: WallTime) {
     filters[offer.node] = (offer.resources, now.adding(seconds: max(seconds, 1)))
   }

@@ -31,8 +31,7 @@ struct Framework {
   }
 
   var subscription: Subscription? {
-    guard case .connected(let subscription) = connection else { return nil }
-    return subscription
+    if case .connected(let subscription) = connection { subscription } else { nil }
   }
 
   /// The framework as an allocation candidate, or nil if it must not get offers.
@@ -82,9 +81,8 @@ struct Framework {
     guard !events.isEmpty || subscription.heartbeatTime <= now else { return [] }
     subscription.heartbeatTime = now.adding(seconds: OfferLimits.heartbeatSeconds)
     connection = .connected(subscription)
-    defer { events = [] }
     // End with a heartbeat, because a client that reads by lines, such as `mesoshttp`, sees a
     // record only when the next one starts.
-    return events + [.heartbeat]
+    return exchange(&events, with: []) + [.heartbeat]
   }
 }

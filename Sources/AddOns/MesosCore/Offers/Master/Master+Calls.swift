@@ -36,7 +36,7 @@ extension Master {
     }
   }
 
-  /// The caller must reconcile afterwards.
+  /// Disconnects the framework whose stream has closed. The caller must then call `reconcile`.
   public mutating func handleConnectionClosed(_ call: CallID, now: WallTime) {
     pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }

@@ -37,10 +37,7 @@ public struct Master: Controller {
     random = PRNG(seed: seed)
   }
 
-  public mutating func takeEffects() -> [Effect] {
-    defer { effects = [] }
-    return effects
-  }
+  public mutating func takeEffects() -> [Effect] { exchange(&effects, with: []) }
 
   public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ReconcileResult
@@ -124,9 +121,7 @@ public struct Master: Controller {
   }
 
   private mutating func respondToCalls(in cluster: OffersClusterSnapshot, now: WallTime) {
-    let calls = pendingCalls
-    pendingCalls = []
-    for (call, id, deadline) in calls {
+    for (call, id, deadline) in exchange(&pendingCalls, with: []) {
       let unsaved = frameworks[id]?.pendingWrites(manifests(of: id, in: cluster))
       if unsaved?.isEmpty ?? (cluster.records[id] == nil) {
         effects.append(.respond(call, status: 202, message: ""))

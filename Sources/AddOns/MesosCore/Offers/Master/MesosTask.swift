@@ -38,10 +38,8 @@ struct MesosTask {
         TaskStatus(state: isKillRequested ? .killed : .lost, message: "the task's pod was deleted"))
     }
     if pod?.isBound != true, now >= placementDeadline {
-      terminate(
-        TaskStatus(
-          state: .lost,
-          message: pod?.unschedulableReason ?? "the task's pod was not scheduled in time"))
+      let message = pod?.unschedulableReason ?? "the task's pod was not scheduled in time"
+      terminate(TaskStatus(state: .lost, message: message))
     }
   }
 

@@ -48,9 +48,10 @@ extension SchedulerCall.Action {
   fileprivate init(_ type: String, _ body: MessageField) throws(CallError) {
     switch type {
     case "ACCEPT", "DECLINE":
+      let offers = try body["offer_ids"].readRepeated()
       self = .accept(
-        offers: try body["offer_ids"].readRepeated().map { id throws(CallError) in try id.readID()
-        }, tasks: try Self.tasksToLaunch(of: body["operations"]),
+        offers: try offers.map { id throws(CallError) in try id.readID() },
+        tasks: try Self.tasksToLaunch(of: body["operations"]),
         refuseSeconds: try body["filters"]["refuse_seconds"].readSeconds(default: 5))
     case "REVIVE": self = .revive
     case "SUPPRESS": self = .suppress

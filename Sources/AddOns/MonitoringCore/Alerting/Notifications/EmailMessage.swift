@@ -43,19 +43,12 @@ struct EmailMessage: Sendable {
         header["value"], default: name == "subject" ? MessageFieldTemplate.title : "",
         errors: &errors)
     }
-    parts = [
-      (
-        "plain",
-        MessageFieldTemplate(field["text"], default: MessageFieldTemplate.details, errors: &errors)
-      )
-    ]
+    let details = MessageFieldTemplate.details
+    parts = [("plain", MessageFieldTemplate(field["text"], default: details, errors: &errors))]
     if !field["html"].text.isEmpty {
-      parts.append(
-        (
-          "html",
-          MessageFieldTemplate(
-            field["html"], default: "<pre>\(MessageFieldTemplate.details)</pre>", errors: &errors)
-        ))
+      let html = MessageFieldTemplate(
+        field["html"], default: "<pre>\(details)</pre>", errors: &errors)
+      parts.append(("html", html))
     }
   }
 
@@ -67,16 +60,13 @@ struct EmailMessage: Sendable {
         "MIME-Version: 1.0",
       ]
     for (name, text) in headers.sorted(by: { $0.key < $1.key }) {
-      lines.append(
-        "\(name.prefix(1).uppercased())\(name.dropFirst()): \(Self.encodedHeaderValue(text.expand(message)))"
-      )
+      let value = Self.encodedHeaderValue(text.expand(message))
+      lines.append("\(name.prefix(1).uppercased())\(name.dropFirst()): \(value)")
     }
     lines += ["Content-Type: multipart/alternative; boundary=part", ""]
     for (subtype, template) in parts {
-      let text = Array(
-        template.expand(
-          message, escape: MessageFieldTemplate.htmlEscaper(subtype == "html" ? "&<>\"'" : "")
-        ).utf8)
+      let escape = MessageFieldTemplate.htmlEscaper(subtype == "html" ? "&<>\"'" : "")
+      let text = Array(template.expand(message, escape: escape).utf8)
       lines += [
         "--part", "Content-Type: text/\(subtype); charset=utf-8",
         "Content-Transfer-Encoding: base64", "",

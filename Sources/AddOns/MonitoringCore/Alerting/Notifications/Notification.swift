@@ -2,7 +2,7 @@ import Base
 import JSON
 import PromQL
 
-/// The changes to one group of alerts for one integration.
+/// The changes to one group of alerts, for one webhook, Slack channel or email configuration.
 struct Notification {
   let groupLabels: Labels
   let firing: [Alert]
@@ -10,7 +10,7 @@ struct Notification {
   /// The time in milliseconds since 1970.
   let time: Int64
 
-  /// Templates get their data from version 4 of Alertmanager's webhook format.
+  /// Returns the message to send. Templates get the data of Alertmanager's webhook format 4.
   func body(for integration: ReceiverIntegration, externalURL: String) -> String {
     let alerts = firing.map { alertJSON($0, end: nil) } + resolved.map { alertJSON($0, end: time) }
     let alertsMax: Int? = if case .webhook(let count) = integration.format { count } else { nil }

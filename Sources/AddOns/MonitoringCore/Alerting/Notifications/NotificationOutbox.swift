@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// Records what was sent to one integration, and queues the messages that it has not accepted yet.
+/// Records what was sent to one `ReceiverIntegration`, and queues the undelivered messages.
 ///
 /// Messages are sent one at a time and in order, so an alert never resolves before it has fired.
 /// Times are in milliseconds since 1970.

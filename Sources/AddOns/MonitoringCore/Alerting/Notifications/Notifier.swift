@@ -1,9 +1,10 @@
 import Base
 import PromQL
 
-/// Routes the firing alerts to the outboxes of their integrations. Times are in milliseconds.
+/// Routes firing alerts to the message queue of each Alertmanager integration (a webhook, Slack
+/// channel or email configuration). Times are in milliseconds.
 struct Notifier: Sendable {
-  /// The outboxes, by integration key.
+  /// The message queues, by `ReceiverIntegration.key`.
   private(set) var outboxes: [String: NotificationOutbox]
   private let externalURL: String
   private var routings: [AlertRoutingConfig] = []
@@ -44,13 +45,12 @@ struct Notifier: Sendable {
     outboxes = outboxes.filter { keys.contains($0.key) }
   }
 
-  /// Updates the outboxes from all firing alerts. Returns whether any state changed that must be
-  /// saved.
+  /// Queues notifications for the firing alerts. Returns whether the state must be saved again.
   mutating func update(firing: [(alert: Alert, rule: SourceObjectReference)], now: Int64) -> Bool {
     var groups: [String: [Labels: NotificationOutbox.AlertGroup]] = [:]
     for (alert, rule) in firing {
-      for (integration, route) in routings.flatMap({ $0.destinations(of: alert.labels, from: rule) }
-      ) {
+      let destinations = routings.flatMap { $0.destinations(of: alert.labels, from: rule) }
+      for (integration, route) in destinations {
         let (labels, interval): (Labels, Int64?) =
           integration.isAlertmanager
           ? ([:], Self.alertmanagerRepeatMilliseconds)
@@ -74,7 +74,7 @@ struct Notifier: Sendable {
     }
   }
 
-  /// Only the first of consecutive failures returns a warning.
+  /// Returns a warning for a dropped notification, and for the first of consecutive failures.
   mutating func handleDeliveryResult(
     _ integration: ReceiverIntegration, _ result: ReceiverIntegration.DeliveryResult, now: Int64
   ) -> AlertingWarning? {

@@ -84,7 +84,7 @@ public struct ReceiverIntegration: Sendable {
       .first { !$0.isEmpty }
   }
 
-  /// Slack's Web API reports errors with the status 200.
+  /// Interprets an HTTP response. Slack's Web API reports errors in a body with the status 200.
   public func deliveryResult(status: Int, body: JSONValue?, retryAfter: Duration? = nil)
     -> DeliveryResult
   {

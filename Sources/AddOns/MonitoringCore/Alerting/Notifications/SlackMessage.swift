@@ -38,11 +38,8 @@ struct SlackMessage: Sendable {
     }
     for entry in field["fields"].elements {
       let isShort = entry["short"].value.bool ?? field["shortFields"].value.bool ?? false
-      fields.append(
-        (
-          MessageFieldTemplate(entry["title"], errors: &errors),
-          MessageFieldTemplate(entry["value"], errors: &errors), isShort
-        ))
+      let title = MessageFieldTemplate(entry["title"], errors: &errors)
+      fields.append((title, MessageFieldTemplate(entry["value"], errors: &errors), isShort))
     }
     linksNames = field["linkNames"].value == true
   }

@@ -19,7 +19,7 @@ struct RuleState: Sendable {
 }
 
 extension Dictionary where Key: Comparable {
-  /// A dictionary's own order differs between runs, and must not influence effects.
+  /// The entries in a deterministic order. A dictionary's own order differs between processes.
   var sortedByKey: [Element] { sorted { $0.key < $1.key } }
   var valuesByKey: [Value] { sortedByKey.map(\.value) }
 }

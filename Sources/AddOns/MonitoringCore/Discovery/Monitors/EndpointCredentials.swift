@@ -3,7 +3,7 @@ import HTTP
 import JSON
 import Objects
 
-/// The passwords, tokens and certificates that a monitor's endpoint or a webhook reads from the
+/// The passwords, tokens and certificates that a scrape endpoint or a webhook reads from the
 /// Secrets and ConfigMaps of its own namespace.
 struct EndpointCredentials {
   private let endpoint: JSONValue

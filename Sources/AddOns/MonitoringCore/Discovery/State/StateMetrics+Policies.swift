@@ -3,9 +3,8 @@ import Objects
 
 extension StateMetrics {
   mutating func add(autoscaler: AutoscalingV2.HorizontalPodAutoscaler) {
-    let (spec, status, target) = (
-      autoscaler.spec, autoscaler.status, autoscaler.spec.scaleTargetRef
-    )
+    let (spec, status) = (autoscaler.spec, autoscaler.status)
+    let target = spec.scaleTargetRef
     beginObject(autoscaler.metadata, kind: "horizontalpodautoscaler")
     addSeries("info", [("scaletargetref_kind", target.kind), ("scaletargetref_name", target.name)])
     addSeries("spec_min_replicas", count: spec.minReplicas)

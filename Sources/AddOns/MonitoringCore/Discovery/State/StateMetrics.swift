@@ -55,7 +55,7 @@ public struct StateMetrics {
     addSeries(name, labels, value: isTrue ? 1 : 0)
   }
 
-  /// A missing count is 0, because the API omits zero counts.
+  /// Adds a count. A missing count is 0, because the API omits zero counts.
   mutating func addSeries(_ name: String, _ labels: Pairs = [], count: Int64?) {
     addSeries(name, labels, value: Double(count ?? 0))
   }

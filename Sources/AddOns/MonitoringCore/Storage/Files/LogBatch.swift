@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// The samples that were appended to a head between two writes to its log.
+/// The samples that were appended to a head block between two writes to its write-ahead log.
 ///
 ///     log:    header | length, checksum, batch | length, checksum, batch | ...
 ///     batch:  the labels of new series | runs | the values' bits
@@ -47,7 +47,7 @@ struct LogBatch {
     log.write(prefixed: checked.take())
   }
 
-  /// Reads the next batch of a log into a head that contains all earlier batches.
+  /// Reads the next batch of a write-ahead log into a head block that has all earlier batches.
   static func replay(from log: inout FieldReader, into head: inout HeadBlock) throws(FormatError) {
     var reader = try FieldReader(checking: try log.readLengthPrefixed())
     let index = try SeriesLabelIndex(decoding: try reader.readLengthPrefixed())

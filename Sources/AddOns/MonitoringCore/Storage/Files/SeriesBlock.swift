@@ -1,7 +1,7 @@
 import Base
 import PromQL
 
-/// An immutable file with all samples of one former head.
+/// An immutable file with all samples of one former head block.
 ///
 ///     header | directory | metric | metric | ...
 ///     directory:  for each metric its name, and the lengths of its table and of all its series

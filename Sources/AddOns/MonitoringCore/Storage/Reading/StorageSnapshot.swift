@@ -27,7 +27,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
 
   /// The errors that made queries skip samples so far, one for each block.
   public var failures: [StorageError] {
-    reader.failures.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
+    reader.failures.withLock { $0 }.valuesByKey
   }
 
   public func headContents() -> HeadContents {
