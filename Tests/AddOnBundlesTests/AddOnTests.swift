@@ -16,7 +16,7 @@ import Testing
     return try AddOnEnablePlan(addOn, bundle: bundle, record: record, live: live)
   }
 
-  @Test mutating func `a user's own CRD is neither changed nor listed as an object of the add-on`() throws {
+  @Test mutating func `a user's own CRD is neither changed nor owned by the add-on`() throws {
     let plan = try plan(live: [definition: definition.makeObject()])
     record.recordStart(plan, on: "")
     #expect(plan.applied.map(\.address) == [service])
@@ -29,7 +29,7 @@ import Testing
     }
   }
 
-  @Test mutating func `an object of an older bundle stays in the add-on's state until it is pruned`() throws {
+  @Test mutating func `an add-on lists an obsolete object until it is pruned`() throws {
     let old = ObjectAddress("v1", "ConfigMap", namespace: "a", name: "web")
     let moved = ObjectAddress(
       "apiextensions.k8s.io/v1beta1", definition.kind, name: definition.name)

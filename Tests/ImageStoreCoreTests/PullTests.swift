@@ -27,7 +27,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     return tried
   }
 
-  @Test func `the type of a pull failure decides which endpoint and credential are tried next`() throws {
+  @Test func `the type of pull failure selects the next endpoint and credential`() throws {
     let settings = """
       mirrors: {docker.io: {endpoint: [m.test]}}
       configs: {m.test: {auth: {username: node, password: p}}}
@@ -230,7 +230,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
   }
 
   @Test(arguments: [UInt16(206), 400, 403, 416, 501])
-  func `a download whose Range header is rejected is retried once without it`(status: UInt16) throws {
+  func `a download is retried once without a rejected Range header`(status: UInt16) throws {
     var fetch = try fetch(after: [])
     _ = fetch.nextRequest(storedBytes: 10)
     _ = try delay(after: (status, [:], ""), &fetch)

@@ -50,8 +50,8 @@ struct ACMESession {
     let account: JSONValue = [
       "termsOfServiceAgreed": true, "contact": .stringArray(email.map { ["mailto:" + $0] } ?? []),
     ]
-    accountURL = try await post(account, to: directory["newAccount"]?.string).fields["location"]?
-      .text
+    let created = try await post(account, to: directory["newAccount"]?.string)
+    accountURL = created.fields["location"]?.text
   }
 
   /// Returns `url` if that order can still be completed, and otherwise the URL of a new order.
@@ -160,10 +160,8 @@ struct ACMESession {
   private func signedRequestBody(_ payload: JSONValue, for url: String) throws -> Bytes {
     let identity: JSONValue =
       try accountURL.map { ["kid": .string($0)] } ?? ["jwk": JSONValue(parsing: Bytes(key.webKey))]
-    let header = Base64.encodeURL(
-      Bytes(
-        identity.merging(["alg": "ES256", "nonce": .optionalString(nonce), "url": .string(url)])
-          .text()))
+    let fields: JSONValue = ["alg": "ES256", "nonce": .optionalString(nonce), "url": .string(url)]
+    let header = Base64.encodeURL(Bytes(identity.merging(fields).text()))
     let body = payload.isNull ? "" : Base64.encodeURL(Bytes(payload.text()))
     let signature = Base64.encodeURL(try key.sign(Bytes("\(header).\(body)")))
     let message: JSONValue = [

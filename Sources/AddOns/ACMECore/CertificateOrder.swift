@@ -48,11 +48,10 @@ public struct CertificateOrder: Sendable {
   }
 
   private static func usesKeelsonClass(_ object: StoredObject, in view: ClusterView) -> Bool {
-    if object.objectKey?.kind == .ingress {
-      return IngressClasses.findClass(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
+    object.objectKey?.kind == .ingress
+      ? IngressClasses.findClass(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
         == true
-    }
-    return GatewayAPI.keelsonGatewayClass(of: object, in: view) != nil
+      : GatewayAPI.keelsonGatewayClass(of: object, in: view) != nil
   }
 
   /// Returns the certificates that an Ingress or a Gateway requests.

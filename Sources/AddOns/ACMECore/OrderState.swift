@@ -40,7 +40,7 @@ public struct OrderState: Equatable, Sendable {
   /// Returns the stored state of the order, or a new one.
   init(of order: CertificateOrder, in view: ClusterView, now: WallTime) {
     (secret, scope) = (order.secret, order.scope)
-    nextAttempt = Self.time(now, plus: Self.delaySeconds[0])
+    nextAttempt = now.adding(seconds: Self.delaySeconds[0])
     guard let json = Self.storedState(secret, in: view), json["name"]?.string == secret.name,
       json["scope"]?.string == scope
     else { return }
@@ -66,17 +66,17 @@ public struct OrderState: Equatable, Sendable {
   /// again. The CA is still contacted occasionally without this check, because many hosts cannot
   /// connect to their own public address.
   public func requiresSelfCheck(at now: WallTime) -> Bool {
-    validationFailures >= 2 && now < Self.time(lastAttempt, plus: max(delaySeconds, 3600))
+    validationFailures >= 2 && now < lastAttempt.adding(seconds: max(delaySeconds, 3600))
   }
 
   public mutating func recordSelfCheckFailure(_ reason: String, at now: WallTime) {
-    (failure, nextAttempt) = (reason, Self.time(now, plus: 60))
+    (failure, nextAttempt) = (reason, now.adding(seconds: 60))
   }
 
   /// Counts an attempt before it begins, so that it also counts if the process crashes.
   public mutating func beginAttempt(at now: WallTime) {
     attempts += 1
-    (lastAttempt, nextAttempt) = (now, Self.time(now, plus: delaySeconds))
+    (lastAttempt, nextAttempt) = (now, now.adding(seconds: delaySeconds))
   }
 
   public mutating func recordSuccess() { (failure, pending, validationFailures) = (nil, nil, 0) }
@@ -91,10 +91,6 @@ public struct OrderState: Equatable, Sendable {
   }
 
   private var delaySeconds: Int64 { Self.delaySeconds[min(attempts, Self.delaySeconds.count - 1)] }
-
-  private static func time(_ start: WallTime, plus seconds: Int64) -> WallTime {
-    WallTime(milliseconds: start.milliseconds + 1000 * seconds)
-  }
 
   // MARK: - Persistence in the account's Secret
 

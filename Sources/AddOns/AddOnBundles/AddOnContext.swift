@@ -1,3 +1,6 @@
+import JSON
+import KubeClientCore
+
 /// The information that an add-on's bundle may depend on, about the cluster and about the host on
 /// which the add-on is enabled.
 public struct AddOnContext: Sendable {
@@ -45,6 +48,19 @@ public struct AddOnContext: Sendable {
   }
 
   public init() {}
+
+  /// Returns the EndpointSlice that makes the add-on's process the endpoint of a Service.
+  func endpointSlice(for service: ObjectAddress, at host: String, portName: JSONValue) -> JSONValue
+  {
+    ObjectAddress(
+      "discovery.k8s.io/v1", "EndpointSlice", namespace: service.namespace, name: service.name
+    ).makeObject([
+      "metadata": ["labels": ["kubernetes.io/service-name": .string(service.name)]],
+      "addressType": "IPv4",
+      "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
+      "ports": [["name": portName, "port": .integer(port)]],
+    ])
+  }
 
   subscript(setting: String) -> String {
     guard let value = settings[setting] else { preconditionFailure("\(setting) is not declared") }

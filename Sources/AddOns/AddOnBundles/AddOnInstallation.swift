@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import KubeClientCore
 
 /// The content of `addons/NAME/addon.json` in the cluster directory. With this file, a host can
 /// start an add-on's process and renew its certificates without contacting the cluster.
@@ -22,7 +23,7 @@ public struct AddOnInstallation: Hashable, Sendable {
       let password = fields["password"]?.string
     else { throw .unreadableRecord(location: file) }
     self.init(port: port, password: password)
-    choices = fields["choices"]?.stringMap ?? [:]
+    choices = fields["choices"]?.object?.strings ?? [:]
   }
 
   public var encoded: Bytes {

@@ -43,7 +43,7 @@ public struct AddOnRecord: Hashable, Sendable {
     self.version = Int(version)
     self.state = state
     self.host = host
-    choices = fields["choices"]?.stringMap ?? [:]
+    choices = fields["choices"]?.object?.strings ?? [:]
     objects = listed.compactMap(ObjectAddress.init(of:))
     healthPath = fields["healthPath"]?.string
   }

@@ -14,7 +14,4 @@ extension JSONValue {
     self = .object(JSONObject(texts.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
   }
 
-  var stringMap: [String: String] {
-    (object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.string }
-  }
 }

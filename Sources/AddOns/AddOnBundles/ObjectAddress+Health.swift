@@ -9,9 +9,8 @@ extension ObjectAddress {
     switch kind {
     case "Deployment", "StatefulSet": return unhealthyReason(ofWorkload: object)
     case "CustomResourceDefinition":
-      let conditions = object["status"]?["conditions"]?.array ?? []
-      let isServed = conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
-      return isServed ? nil : "\(self) is not established"
+      return object.condition("Established")["status"] == "True"
+        ? nil : "\(self) is not established"
     default: return nil
     }
   }

@@ -1,4 +1,5 @@
 public import JSON
+import KubeClientCore
 
 /// Ownership checks: an add-on changes and removes only the objects that have its label.
 extension JSONValue {

@@ -23,7 +23,9 @@ actor MemberStatusCache {
     // Query all members concurrently, so that their indexes are comparable.
     let rows = await withTaskGroup(of: JSONValue.self) { group in
       for member in members { group.addTask { await self.statusRow(of: member) } }
-      return await group.reduce(into: [JSONValue]()) { $0.append($1) }
+      var rows: [JSONValue] = []
+      for await row in group { rows.append(row) }
+      return rows
     }
     return ["members": .array(rows)]
   }

@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test(arguments: ["", "volumes: [/data]"])
-  func `scaling keeps the claim and copies the image's files only for new replicas`(key: String) throws {
+  func `scaling keeps the claim and copies image files only for new replicas`(key: String) throws {
     let one = try up(server(replicas: 1, key))
     let three = try up(server(replicas: 3, key), after: one)
     #expect(container(one).at("volumeMounts")[0]?["subPath"] == "0")

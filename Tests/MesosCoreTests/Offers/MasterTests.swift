@@ -10,7 +10,7 @@ import Testing
 @Suite struct MasterTests {
   private var rig = MasterRig(failoverSeconds: 60)
 
-  @Test mutating func `ACCEPT keeps the offer's pod and delays its response until the task's pod exists`() {
+  @Test mutating func `ACCEPT keeps the offer's pod and waits until the task's pod exists`() {
     rig.call("ACCEPT", rig.acceptBody)
     let writes = rig.reconcile().plans.values.joined().map(\.description)
     #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])

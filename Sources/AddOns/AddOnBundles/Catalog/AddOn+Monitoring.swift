@@ -33,8 +33,7 @@ extension AddOn {
 
 extension AddOnSetting.ValueFormat {
   fileprivate static let interval = Self(description: "a duration from 1s to 24h, such as 30s") {
-    guard let time = Duration(goText: $0) else { return false }
-    return time >= .seconds(1) && time <= .seconds(86_400)
+    Duration(goText: $0).map { $0 >= .seconds(1) && $0 <= .seconds(86_400) } ?? false
   }
 
   fileprivate static let url = Self(description: "a URL such as https://metrics.example") {
@@ -98,20 +97,13 @@ private struct MonitoringBundle {
     let proxyConfigMap = ObjectAddress(
       "v1", "ConfigMap", namespace: "kube-system", name: "host-service.\(namespace).prometheus")
     let address = "\(context.hostAddress ?? "127.0.0.1"):\(context.port)"
+    let slice = context.hostAddress.map {
+      [context.endpointSlice(for: service, at: $0, portName: "web")]
+    }
     return [
       service.makeObject(["spec": ["ports": [["name": "web", "port": 9090]]]]),
       proxyConfigMap.makeObject(["data": ["web": .string(address)]]),
-    ] + (context.hostAddress.map { [endpointSlice(at: $0)] } ?? [])
-  }
-
-  private func endpointSlice(at host: String) -> JSONValue {
-    let slice = ObjectAddress(
-      "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "prometheus")
-    return slice.makeObject([
-      "metadata": ["labels": ["kubernetes.io/service-name": "prometheus"]], "addressType": "IPv4",
-      "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
-      "ports": [["name": "web", "port": .integer(context.port)]],
-    ])
+    ] + (slice ?? [])
   }
 
   // MARK: - RBAC

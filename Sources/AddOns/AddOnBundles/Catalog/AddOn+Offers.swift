@@ -45,12 +45,9 @@ private struct OffersBundle {
   /// priority, so that no other pod gets the capacity when its reservation is deleted. Neither
   /// preempts pods.
   private var priorityClasses: [JSONValue] {
-    let classes: [(String, JSONValue)] = [
-      (OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000),
-    ]
-    return classes.map { name, value in
-      ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: name)
-        .makeObject(["value": value, "preemptionPolicy": "Never"])
+    [(OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000)].map {
+      ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: $0)
+        .makeObject(["value": .integer($1), "preemptionPolicy": "Never"])
     }
   }
 

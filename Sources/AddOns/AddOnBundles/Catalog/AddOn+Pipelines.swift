@@ -65,15 +65,9 @@ private struct PipelinesBundle {
   }
 
   private var gateway: [JSONValue] {
-    let slice = ObjectAddress(
-      "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "gateway")
-    return [
+    [
       service.makeObject(["spec": ["ports": [["name": "https", "port": 443]]]]),
-      slice.makeObject([
-        "metadata": ["labels": ["kubernetes.io/service-name": "gateway"]], "addressType": "IPv4",
-        "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
-        "ports": [["name": "https", "port": .integer(Int64(context.port))]],
-      ]),
+      context.endpointSlice(for: service, at: host, portName: "https"),
     ]
   }
 

@@ -8,9 +8,10 @@ extension AddOn {
     cleanup: Cleanup(
       collections: FollowedCollection.ofRollouts, writes: RolloutController.cleanupWrites)
   ) { context in
-    let replicaOverrideSwitch = ObjectAddress.replicaOverrideSwitch.makeObject()
-    return AddOnBundle(
-      objects: [RolloutBundleParts.kind.definition, replicaOverrideSwitch]
+    AddOnBundle(
+      objects: [
+        RolloutBundleParts.kind.definition, ObjectAddress.replicaOverrideSwitch.makeObject(),
+      ]
         + RBAC.userRoles(of: "rollouts", RolloutBundleParts.resources)
         + RBAC.roleAndBinding(of: "rollouts", RolloutBundleParts.rules),
       process: AddOnProcess(

@@ -1,4 +1,5 @@
 import JSON
+import KubeClientCore
 
 /// Building blocks for the OpenAPI schemas of an add-on's kinds.
 protocol OpenAPISchemaBuilding {}

@@ -110,9 +110,8 @@ struct StepRunner {
         try buildCopyLayer(copy, staged: [name])
       }
     case .url(let url, let expected):
-      let name =
-        BuildContextPath.normalizedComponents(of: String(url.prefix { $0 != "?" && $0 != "#" }))
-        .last ?? "file"
+      let path = String(url.prefix { $0 != "?" && $0 != "#" })
+      let name = BuildContextPath.normalizedComponents(of: path).last ?? "file"
       // If no checksum is given, download the file to find out whether the cached layer is current.
       let checksum = try expected ?? download(url, as: name)
       return try cachedImageID(settings + [url, checksum]) {
@@ -145,9 +144,8 @@ struct StepRunner {
           copy, staged: context.select(paths, for: copy, into: Self.staging))
       }
       // buildah fails for a wildcard without a match, which Docker uses for optional files.
-      let present = try paths.filter { try !context.matchingPaths($0).isEmpty }.map {
-        "./" + BuildContextPath.normalizedComponents(of: $0).joined(separator: "/")
-      }
+      let present = try paths.filter { try !context.matchingPaths($0).isEmpty }
+        .map { "./" + BuildContextPath.normalized($0) }
       if let image = try unpackedImage(of: paths, for: copy) {
         var plain = copy
         (plain.from, plain.unpacks) = (image, false)

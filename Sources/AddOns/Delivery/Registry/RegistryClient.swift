@@ -51,15 +51,12 @@ public struct RegistryClient: Sendable {
   /// blob in chunks").
   private func upload(_ path: String, as digest: ContentDigest, to repository: String) async throws
   {
-    func nextUploadURL(after response: HTTPResponse) -> String {
-      response.fields["location"]?.text ?? ""
-    }
     let file = try Files.open(path, .read)
     var response = try await send("POST", repository + "/blobs/uploads/")
     while case let part = try file.read(Self.partBytes), !part.isEmpty {
-      response = try await send("PATCH", nextUploadURL(after: response), body: part)
+      response = try await send("PATCH", response.fields["location"]?.text ?? "", body: part)
     }
-    try await send("PUT", "\(nextUploadURL(after: response))&digest=\(digest)")
+    try await send("PUT", "\(response.fields["location"]?.text ?? "")&digest=\(digest)")
   }
 
   /// Throws for an error status, except for HEAD, whose response has no error message.

@@ -39,10 +39,9 @@ public struct Dockerfile: Sendable {
 
   public func stageIndex(named name: String) -> Int? {
     if let index = Int(name), stages.indices.contains(index) { return index }
+    let alias = ["as", name.lowercased()[...]]
     return stages.lastIndex {
-      $0[0].text.lowercased().split(whereSeparator: \.isWhitespace).dropFirst() == [
-        "as", name.lowercased()[...],
-      ]
+      $0[0].text.lowercased().split(whereSeparator: \.isWhitespace).dropFirst() == alias[...]
     }
   }
 }

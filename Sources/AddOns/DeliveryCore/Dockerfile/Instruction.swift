@@ -29,10 +29,9 @@ struct Instruction: Sendable {
   ]
 
   static func parseAll(in text: String) throws(Dockerfile.Failure) -> [Instruction] {
-    var lines = (text.removingPrefix("\u{FEFF}") ?? text).split(
-      byte: "\n", omittingEmptySubsequences: false
-    )
-    .map { $0.removingSuffix("\r") ?? String($0) }[...]
+    var lines = (text.removingPrefix("\u{FEFF}") ?? text)
+      .split(byte: "\n", omittingEmptySubsequences: false)
+      .map { $0.removingSuffix("\r") ?? String($0) }[...]
     let directives = lines.prefix { $0.hasPrefix(bytes: "#") && $0.contains(byte: "=") }
     let escape =
       directives.contains { $0.lowercased().filter { $0 != " " } == "#escape=`" } ? "`" : "\\"

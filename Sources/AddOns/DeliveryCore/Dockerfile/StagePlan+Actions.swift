@@ -57,10 +57,7 @@ extension StagePlan {
     // time.
     options["sharing"] = nil
     switch options["type"] {
-    case "bind":
-      options["source"] =
-        "./"
-        + BuildContextPath.normalizedComponents(of: options["source"] ?? "").joined(separator: "/")
+    case "bind": options["source"] = "./" + BuildContextPath.normalized(options["source"] ?? "")
     case "secret":
       options["id"] =
         options.removeValue(forKey: "source") ?? options["id"]
@@ -107,9 +104,8 @@ extension StagePlan {
       }
       guard source.hasPrefix(bytes: "http"), !source.prefix(while: { $0 != "#" }).hasSuffix(".git")
       else { throw instruction.makeError("a Git repository is not supported; use RUN git clone") }
-      (common.source, common.unpacks) = (
-        .url(source, checksum: try flagValue("checksum", of: instruction)), unpack == "true"
-      )
+      common.source = .url(source, checksum: try flagValue("checksum", of: instruction))
+      common.unpacks = unpack == "true"
       copies.append(common)
     }
     guard !paths.isEmpty else { return copies }

@@ -79,9 +79,9 @@ public struct StagePlan: Sendable {
     addVolumes(configurationKeys("Volumes"))
     for instruction in instructions.dropFirst() { try apply(instruction) }
     if pending.isEmpty, deferred.isEmpty { return }
+    let settings = pending + deferred
     steps.append(
-      BuildStep(line: line, title: "image configuration", settings: pending + deferred, action: nil)
-    )
+      BuildStep(line: line, title: "image configuration", settings: settings, action: nil))
   }
 
   private mutating func apply(_ instruction: Instruction) throws(Dockerfile.Failure) {
@@ -104,12 +104,11 @@ public struct StagePlan: Sendable {
       shell = list
       pending.append("SHELL " + text)
     case "CMD", "ENTRYPOINT":
-      deferred.append(
-        "\(verb) "
-          + JSONValue.stringArray(instruction.list ?? (text.isEmpty ? [] : shell + [text])).text())
+      let command = instruction.list ?? (text.isEmpty ? [] : shell + [text])
+      deferred.append("\(verb) " + JSONValue.stringArray(command).text())
     case "EXPOSE", "STOPSIGNAL":
-      let words = try expand(text, instruction).split(whereSeparator: \.isWhitespace).map(
-        String.init)
+      let words = try expand(text, instruction).split(whereSeparator: \.isWhitespace)
+        .map(String.init)
       if verb == "EXPOSE" { ownPort = ownPort ?? words.compactMap(Self.tcpPort).first }
       if !words.isEmpty { deferred.append("\(verb) " + words.joined(separator: " ")) }
     case "VOLUME": addVolumes(try operands(instruction))
@@ -130,10 +129,9 @@ public struct StagePlan: Sendable {
 
   private mutating func addStep(_ action: BuildStep.Action, _ instruction: Instruction) {
     let title = "\(instruction.verb) \(instruction.text)".truncated(bytesMax: 200)
+    let settings = exchange(&pending, with: [])
     steps.append(
-      BuildStep(
-        line: instruction.line, title: title, settings: exchange(&pending, with: []), action: action
-      ))
+      BuildStep(line: instruction.line, title: title, settings: settings, action: action))
   }
 
   private mutating func addVolumes(_ paths: [String]) {
@@ -212,15 +210,17 @@ public struct StagePlan: Sendable {
   }
 
   func absolutePath(_ path: String) -> String {
-    "/"
-      + BuildContextPath.normalizedComponents(
-        of: path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)"
-      ).joined(separator: "/")
+    "/" + BuildContextPath.normalized(path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)")
   }
 }
 
 /// Resolves the paths in `COPY` and `--mount` so that they cannot escape their root directory.
 public enum BuildContextPath {
+  /// Returns the path relative to its root directory, without `.` and `..`.
+  public static func normalized(_ path: String) -> String {
+    normalizedComponents(of: path).joined(separator: "/")
+  }
+
   public static func normalizedComponents(of path: String) -> [String] {
     path.split(byte: "/").reduce(into: []) { parts, part in
       if part == ".." { _ = parts.popLast() } else if part != "." { parts.append(String(part)) }

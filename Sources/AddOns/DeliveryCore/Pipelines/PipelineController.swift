@@ -31,8 +31,8 @@ public struct PipelineController: Controller, Sendable {
     if key.kind == .configMap {
       return (cache.view.objects(pipelines) + cache.view.objects(releases)).map { .key($0.key) }
     }
-    let namespaces = [key.namespace, cache.allowedPipelineNamespace(in: key.namespace)].compactMap(
-      \.self)
+    let namespaces = [key.namespace, cache.allowedPipelineNamespace(in: key.namespace)]
+      .compactMap(\.self)
     return namespaces.flatMap { cache.view.objects(pipelines, in: $0) }.map { .key($0.key) }
       + (key.kind == releases ? [.object(key)] : [])
   }
@@ -81,11 +81,9 @@ public struct PipelineController: Controller, Sendable {
     let queue = ReleaseQueue(releases, keeping: Int(pipeline.spec["historyLimit"]?.int64 ?? .max))
     for (index, release) in releases.enumerated() where !release.object.isBeingDeleted {
       let subject = release.address.path
-      step.plans[subject] =
-        ReleasePlan(
-          release, decision: queue.decision(at: index), rejection: rejections[subject], in: view
-        )
-        .writes
+      let plan = ReleasePlan(
+        release, decision: queue.decision(at: index), rejection: rejections[subject], in: view)
+      step.plans[subject] = plan.writes
     }
     if view.cacheClaim == nil {
       step.plans["cache"] = [view.toolbox.cacheCreationWrite(in: pipeline.namespace)]

@@ -30,10 +30,8 @@ struct PipelineView {
     var job = jobs.buildJob(release)
     job.cacheClaim = cacheClaim.flatMap { $0.isBeingDeleted ? nil : $0.name }
     job.buildSecret = pipeline.spec.at("build", "secretName").string
-    job.pullSecrets =
-      object(of: .accounts, named: "default")?.at("imagePullSecrets").elements.compactMap {
-        $0["name"]?.string
-      } ?? []
+    let secrets = object(of: .accounts, named: "default")?.at("imagePullSecrets").elements ?? []
+    job.pullSecrets = secrets.compactMap { $0["name"]?.string }
     return job
   }
 

@@ -22,9 +22,8 @@ extension ProjectClient {
       if progress == .missingPod {
         progress = try await awaitPod(of: goal)
       } else if !progress.isFinal, let count = goal.failureLimit?.count {
-        progress =
-          try await healthCheckFailureMessage(of: goal, atLeast: count).map { .failed($0) }
-          ?? progress
+        let failure = try await healthCheckFailureMessage(of: goal, atLeast: count)
+        if let failure { progress = .failed(failure) }
         interval = .zero
       }
     } while !progress.isFinal && Machine.now() < deadline

@@ -13,8 +13,6 @@ extension JSONValue {
     .optionalString(time?.marathonText)
   }
 
-  func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
-
   /// Returns the object with these members replaced. A null removes a member.
   func replacing(_ members: JSONValue) -> JSONValue {
     guard var object else { return self }

@@ -71,10 +71,8 @@ public struct TargetDiscovery: Sendable {
     do throws(DiscoveryError) {
       var found = try find()
       let used = counts[subject.namespace, default: 0] + found.count
-      guard
-        SeriesCapacityQuota.isWithinShare(
-          used: used, free: Self.targetsMax - targets.count - found.count)
-      else {
+      let free = Self.targetsMax - targets.count - found.count
+      guard SeriesCapacityQuota.isWithinShare(used: used, free: free) else {
         throw DiscoveryError(
           "this object's targets would exceed its namespace's share of the cluster's limit of "
             + "\(Self.targetsMax) scrape targets")

@@ -96,12 +96,10 @@ extension SeriesLabelIndex {
 
   init(decoding bytes: Bytes) throws(FormatError) {
     guard !bytes.isEmpty else { return }
-    var reader: FieldReader
-    do {
-      reader = FieldReader(try Inflater.inflate(bytes, .raw, bytesMax: Self.inflatedBytesMax))
-    } catch {
+    guard let fields = try? Inflater.inflate(bytes, .raw, bytesMax: Self.inflatedBytesMax) else {
       throw .damaged
     }
+    var reader = FieldReader(fields)
     count = try reader.readNumber(atMost: reader.rest.count)
     while !reader.isAtEnd {
       let name = try reader.readLengthPrefixed().text

@@ -31,9 +31,7 @@ public struct AppManifests: Sendable {
   }
 
   /// Returns whether `keelson app new` created the object, and may therefore change it.
-  public static func owns(_ object: JSONValue) -> Bool {
-    object.at("metadata", "labels", managerLabel).string == manager
-  }
+  public static func owns(_ object: JSONValue) -> Bool { object.label(managerLabel) == manager }
 
   public var deployment: ObjectAddress { address("apps/v1", "Deployment") }
   /// The Rollout, which exists only after the user has set a strategy on the Deployment.

@@ -74,11 +74,10 @@ struct ServiceWeights {
       desired.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)
     }
     let text = pairs.isEmpty ? nil : desired.description
-    for write in FollowedCollection.services.annotationWrites(
-      service, TrafficWeights.annotation, text)
-    {
+    let services = FollowedCollection.services
+    for write in services.annotationWrites(service, TrafficWeights.annotation, text) {
       plans[write.path] = [write]
-      let key = FollowedCollection.services.key(of: service.name, in: service.namespace)
+      let key = services.key(of: service.name, in: service.namespace)
       for pair in pairs { pendingServices[pair.rollout.uid, default: []].append(key) }
     }
   }

@@ -37,11 +37,10 @@ extension FollowedCollection {
   func templateWrite(of object: JSONValue, to template: JSONValue) -> APIWrite? {
     guard let old = object["spec"]?["template"]?.object, let new = template.object, old != new
     else { return nil }
-    return .patch(
-      address(like: object),
-      [
-        "metadata": ["resourceVersion": object["metadata"]?["resourceVersion"] ?? .null],
-        "spec": ["template": .object(JSONMergePatch.difference(from: old, to: new))],
-      ])
+    let patch: JSONValue = [
+      "metadata": ["resourceVersion": object.at("metadata", "resourceVersion")],
+      "spec": ["template": .object(JSONMergePatch.difference(from: old, to: new))],
+    ]
+    return .patch(address(like: object), patch)
   }
 }

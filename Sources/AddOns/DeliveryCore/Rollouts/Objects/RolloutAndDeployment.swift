@@ -73,11 +73,8 @@ struct RolloutAndDeployment {
     let reference: JSONValue = [
       "apiVersion": "apps/v1", "kind": "Deployment", "name": .string(deployment.name),
     ]
-    return [
-      .create(
-        FollowedCollection.rollouts.address(like: deployment),
-        ["metadata": ["ownerReferences": deployment.asOwner], "spec": ["workloadRef": reference]])
-    ]
+    let fields = deployment.ownerMetadata.merging(["spec": ["workloadRef": reference]])
+    return [.create(FollowedCollection.rollouts.address(like: deployment), fields)]
   }
 
   static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {

@@ -59,12 +59,8 @@ extension RolloutTarget {
       object.annotation("deployment.kubernetes.io/revision").flatMap { Int($0) } ?? 0
     }
     let fields = AppsV1.Deployment(value: deployment)
-    do {
-      strategy = .success(
-        try RolloutStrategy(deployment.annotation(ReplicaOverride.strategyAnnotation) ?? ""))
-    } catch {
-      strategy = .failure(error)
-    }
+    let text = deployment.annotation(ReplicaOverride.strategyAnnotation) ?? ""
+    strategy = Result { () throws(JSONFieldError) in try RolloutStrategy(text) }
     replicas = fields.spec.replicas ?? 1
     sets = owned.sorted { revision(of: $0) < revision(of: $1) }.map(ReplicaSet.init)
     let newest = owned.first { revision(of: $0) == revision(of: deployment) }

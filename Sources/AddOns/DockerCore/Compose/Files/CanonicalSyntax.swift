@@ -26,23 +26,18 @@ enum CanonicalSyntax {
       canonicalDuration
     ), ("stop_grace_period deploy.*.delay deploy.*.window deploy.*.monitor", canonicalDuration),
     ("healthcheck.test", { $0.json.string == nil ? $0.json : ["CMD-SHELL", $0.json] }),
-    ("ports.*", { fillingDefaults($0, with: ["mode": "ingress", "protocol": "tcp"]) }),
-    (
-      "depends_on.*",
-      { fillingDefaults($0, with: ["condition": "service_started", "required": true]) }
-    ),
+    ("ports.*", { $0.withDefaults(["mode": "ingress", "protocol": "tcp"]) }),
+    ("depends_on.*", { $0.withDefaults(["condition": "service_started", "required": true]) }),
     (
       "build",
-      {
-        fillingDefaults(
-          $0, with: $0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:])
-      }
+      { $0.withDefaults($0["dockerfile_inline"] == nil ? ["dockerfile": "Dockerfile"] : [:]) }
     ),
     (
       "secrets.*",
       {
-        fillingDefaults(
-          $0, with: ["target": .string("/run/secrets/" + (try $0.requiredMember("source").text()))])
+        try $0.withDefaults([
+          "target": .string("/run/secrets/" + $0.requiredMember("source").text())
+        ])
       }
     ),
     (
@@ -89,8 +84,8 @@ enum CanonicalSyntax {
   private static func canonicalDuration(_ field: ComposeField) throws -> JSONValue {
     .string(try field.duration().goText)
   }
-  private static func fillingDefaults(_ field: ComposeField, with defaults: JSONValue) -> JSONValue
-  {
-    defaults.merging(field.json)
-  }
+}
+
+extension ComposeField {
+  fileprivate func withDefaults(_ defaults: JSONValue) -> JSONValue { defaults.merging(json) }
 }

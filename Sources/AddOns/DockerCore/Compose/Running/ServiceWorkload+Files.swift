@@ -20,8 +20,7 @@ extension ServiceWorkload {
   public func retainedFilesName(keptFor service: Service, in translation: ProjectTranslation)
     -> String?
   {
-    let image = AnyKind.Workload(value: object).spec.template.spec.containers.first?.image
-    guard image == translation.image(of: service),
+    guard object.workloadImage == translation.image(of: service),
       object.annotation(ComposeMetadata.outdated) == nil,
       object.annotation(ComposeMetadata.configuration) == service.configurationDigest
         || inPlaceUpdateWrite(to: translation.workload(of: service)) != nil
@@ -86,6 +85,10 @@ extension ServiceWorkload {
 }
 
 extension JSONValue {
+  var workloadImage: String? {
+    AnyKind.Workload(value: self).spec.template.spec.containers.first?.image
+  }
+
   /// Returns true if this pod keeps the same files on the same node as the placeholder `desired`.
   public func isPlaceholder(like desired: JSONValue) -> Bool {
     let key = ContainerControl.reserveFilesAnnotation

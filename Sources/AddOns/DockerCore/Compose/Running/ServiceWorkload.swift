@@ -107,12 +107,9 @@ public struct ServiceWorkload: Sendable {
       each.exitCode.map { JSONObject.Member(name: each.pod, value: .integer($0)) }
     }
     let record: JSONValue = ["replicas": .integer(replicas), "exits": .object(JSONObject(exits))]
-    return .patch(
-      address,
-      [
-        "metadata": ["annotations": [ComposeMetadata.stopped: .string(record.text())]],
-        "spec": isJob ? ["suspend": true] : ["replicas": 0],
-      ])
+    let metadata: JSONValue = ["annotations": [ComposeMetadata.stopped: .string(record.text())]]
+    let spec: JSONValue = isJob ? ["suspend": true] : ["replicas": 0]
+    return .patch(address, ["metadata": metadata, "spec": spec])
   }
 
   /// Whether the workload must be deleted before `startWrite` creates it again, as for a Job, which
@@ -157,22 +154,15 @@ public struct ServiceWorkload: Sendable {
   /// Returns the patch that updates the workload to `desired` without replacing its pods, or nil if
   /// they must be replaced.
   public func inPlaceUpdateWrite(to desired: JSONValue) -> APIWrite? {
-    let images = [object, desired].map {
-      AnyKind.Workload(value: $0).spec.template.spec.containers.first?.image
-    }
     guard desired.label(ComposeMetadata.version) == object.label(ComposeMetadata.version),
-      images[0] == images[1]
+      desired.workloadImage == object.workloadImage
     else { return nil }
     var annotations = desired.at("metadata", "annotations").object ?? JSONObject()
     annotations[ComposeMetadata.stopped] = JSONValue.null
     annotations[ComposeMetadata.restartsWith] =
       annotations[ComposeMetadata.restartsWith] ?? JSONValue.null
-    return .patch(
-      address,
-      [
-        "metadata": ["annotations": .object(annotations)],
-        "spec": isJob ? [:] : ["replicas": desired.at("spec", "replicas")],
-      ])
+    let spec: JSONValue = isJob ? [:] : ["replicas": desired.at("spec", "replicas")]
+    return .patch(address, ["metadata": ["annotations": .object(annotations)], "spec": spec])
   }
 
   /// Returns the write that makes the next `up` replace containers that run another image.

@@ -1,4 +1,5 @@
 import JSON
+import KubeClientCore
 
 /// The fields of an app in a request, converted to the format of Marathon 1.5 and later.
 struct AppUpdate {
@@ -18,7 +19,7 @@ struct AppUpdate {
     guard var container = fields["container"], let docker = container["docker"],
       let mappings = docker["portMappings"]
     else { return }
-    if container.arrayMember("portMappings").isEmpty {
+    if container.at("portMappings").elements.isEmpty {
       container = container.replacing(["portMappings": mappings])
     }
     container = container.replacing(["docker": docker.replacing(["portMappings": .null])])
@@ -28,10 +29,10 @@ struct AppUpdate {
   /// Returns the complete definition. Each field of the update replaces the entire field of `old`.
   func applied(to old: AppDefinition?) -> JSONValue {
     // An app without network settings gets one port.
-    let hasMappings = fields["container"]?.arrayMember("portMappings").isEmpty == false
+    let hasMappings = fields["container"]?.at("portMappings").elements.isEmpty == false
     var base =
       old?.json ?? (hasMappings ? [:] : ["portDefinitions": [["port": 0, "name": "default"]]])
-    if fields["cmd"]?.string?.isEmpty == false || !fields.arrayMember("args").isEmpty {
+    if fields["cmd"]?.string?.isEmpty == false || !fields.at("args").elements.isEmpty {
       base = base.replacing(["cmd": .null, "args": .null])
     }
     return base.replacing(fields)
@@ -41,7 +42,7 @@ struct AppUpdate {
     _ old: String, to new: String, _ convert: (JSONValue) -> JSONValue
   ) {
     guard let elements = fields[old]?.array else { return }
-    if fields.arrayMember(new).isEmpty {
+    if fields.at(new).elements.isEmpty {
       fields = fields.replacing([new: .array(elements.map(convert))])
     }
     fields = fields.replacing([old: .null])

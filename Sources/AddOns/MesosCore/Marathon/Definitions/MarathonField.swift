@@ -91,9 +91,8 @@ final class MarathonField {
     return known.flatMap { children[$0]?.violations ?? [] }
       + unknown.prefix(MarathonLimits.invalidFieldsMax).map { name in
         let guess = SpellingSuggester.nearest(to: String(name.prefix(50)), among: known)
-        return (
-          "\(path)/\(name)", "is not supported" + (guess.map { ": did you mean \($0)?" } ?? "")
-        )
+        let hint = guess.map { ": did you mean \($0)?" } ?? ""
+        return ("\(path)/\(name)", "is not supported" + hint)
       }
   }
 

@@ -59,8 +59,8 @@ struct ServicePortAllocator {
   /// Assigns a number to each service port that has none. A port keeps the number that the port at
   /// the same index had before, so that resubmitting a definition changes nothing.
   mutating func assignPorts(in app: JSONValue, old: [MarathonPort]) -> JSONValue {
-    if let container = app["container"], !container.arrayMember("portMappings").isEmpty {
-      let mappings = assignPorts("servicePort", in: container.arrayMember("portMappings"), old: old)
+    if let container = app["container"], !container.at("portMappings").elements.isEmpty {
+      let mappings = assignPorts("servicePort", in: container.at("portMappings").elements, old: old)
       return app.replacing(["container": container.replacing(["portMappings": mappings])])
     }
     guard let definitions = app["portDefinitions"]?.array else { return app }

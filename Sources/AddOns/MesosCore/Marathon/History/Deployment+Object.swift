@@ -46,7 +46,7 @@ extension Deployment {
     self.init(
       number: Int(try require(UInt32(object.name.splitOnce(at: "-").after), "/metadata/name")),
       version: try require(spec["version"]?.time, "/spec/version"))
-    for entry in spec.arrayMember("apps") {
+    for entry in spec.at("apps").elements {
       let id = try pathID(entry["id"])
       let app = try entry["definition"].map { fields throws(MarathonError) in
         App(
@@ -55,20 +55,20 @@ extension Deployment {
       }
       apps[id] = .some(app)
     }
-    for entry in spec.arrayMember("groups") {
+    for entry in spec.at("groups").elements {
       let group = entry["dependencies"]?.array.map {
         AppGroup(dependencies: $0.compactMap(\.string))
       }
       groups[try pathID(entry["id"])] = .some(group)
     }
-    steps = try spec.arrayMember("steps").map { step throws(MarathonError) in
-      try step.arrayMember("actions").map { action throws(MarathonError) in
+    steps = try spec.at("steps").elements.map { step throws(MarathonError) in
+      try step.at("actions").elements.map { action throws(MarathonError) in
         let kind = action["action"]?.string.flatMap(Action.Kind.init)
         return Action(kind: try require(kind, "/spec/steps"), app: try pathID(action["app"]))
       }
     }
-    cancels = spec.arrayMember("cancels").compactMap(\.string)
-    kills = spec.arrayMember("kills").compactMap(\.string)
+    cancels = spec.at("cancels").elements.compactMap(\.string)
+    kills = spec.at("kills").elements.compactMap(\.string)
     caller = DeploymentRequester(
       user: spec["user"]?.string ?? "", address: spec["address"]?.string ?? "",
       method: spec["method"]?.string ?? "", path: spec["path"]?.string ?? "")

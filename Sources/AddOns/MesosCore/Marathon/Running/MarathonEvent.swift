@@ -74,12 +74,10 @@ extension MarathonJSONRenderer {
 extension Deployment {
   fileprivate var firstEvents: [MarathonEvent] {
     let posts = apps.sorted { $0.key < $1.key }.compactMap(\.value).map { app in
-      MarathonEvent(
-        "api_post_event",
-        [
-          "clientIp": .string(caller.address), "uri": .string(caller.path),
-          "appDefinition": app.json,
-        ])
+      let fields: JSONValue = [
+        "clientIp": .string(caller.address), "uri": .string(caller.path), "appDefinition": app.json,
+      ]
+      return MarathonEvent("api_post_event", fields)
     }
     let changes = Set(apps.keys.map(\.parent)).union(groups.keys).sorted().map {
       MarathonEvent(

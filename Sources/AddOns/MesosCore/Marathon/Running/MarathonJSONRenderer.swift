@@ -57,13 +57,10 @@ struct MarathonJSONRenderer {
 
   func taskJSON(_ task: AppTask) -> JSONValue {
     let servicePorts = view.tree.apps[task.app]?.definition.task.ports.map(\.service) ?? []
-    let results = isHealthy(task).map { isAlive -> JSONValue in
-      let since = isAlive ? "firstSuccess" : "lastFailure"
-      return [
-        [
-          "alive": .bool(isAlive), "instanceId": .string(task.id),
-          since: .marathonTimestamp(task.readinessChangedAt),
-        ]
+    let result = isHealthy(task).map { isAlive -> JSONValue in
+      [
+        "alive": .bool(isAlive), "instanceId": .string(task.id),
+        isAlive ? "firstSuccess" : "lastFailure": .marathonTimestamp(task.readinessChangedAt),
       ]
     }
     return identityFields(of: task).replacing(addressFields(of: task)).replacing([
@@ -72,7 +69,7 @@ struct MarathonJSONRenderer {
       "startedAt": .marathonTimestamp(task.startedAt),
       "servicePorts": .array(
         task.ports.indices.map { .integer(servicePorts.dropFirst($0).first ?? 0) }),
-      "healthCheckResults": results ?? [],
+      "healthCheckResults": result.map { [$0] } ?? [],
     ])
   }
 
@@ -116,7 +113,7 @@ struct MarathonJSONRenderer {
   }
 
   private func readinessCheckResults(of app: App, _ tasks: [AppTask]) -> JSONValue {
-    guard let check = app.definition.json.arrayMember("readinessChecks").first else { return [] }
+    guard let check = app.definition.json.at("readinessChecks").elements.first else { return [] }
     let name = check["name"] ?? "readinessCheck"
     return .array(
       tasks.map { ["name": name, "taskId": .string($0.id), "ready": .bool($0.isReady)] })

@@ -60,10 +60,11 @@ struct EndpointCredentials {
     if !serverName.isEmpty { settings.tls.serverName = serverName }
     // The server name and the authorization are sent in request headers, where a line break would
     // allow request injection.
-    let inHeader = serverName + (settings.authorization ?? "")
-    guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
-      let isNameValid = serverName.utf8.allSatisfy { (0x20..<0x7F).contains($0) }
-      let field = isNameValid ? "the authorization token" : "tlsConfig.serverName"
+    let sent = [
+      ("tlsConfig.serverName", serverName),
+      ("the authorization token", settings.authorization ?? ""),
+    ]
+    for (field, text) in sent where !text.utf8.allSatisfy((0x20..<0x7F).contains) {
       throw DiscoveryError(
         "\(field) contains a line break or another invalid character; use only printable ASCII")
     }

@@ -39,10 +39,9 @@ struct MonitorEndpoint {
       throw DiscoveryError(
         "port \"\(portName)\" not found in any \(role.kind) that matches the selector")
     }
-    let targets = try chosen.map { candidate throws(DiscoveryError) in
+    return try chosen.map { candidate throws(DiscoveryError) in
       try template.target(for: candidate, labels: labels(of: candidate))
-    }
-    return targets.compactMap(\.self)
+    }.compactMap(\.self)
   }
 
   // MARK: - Selection
@@ -90,9 +89,9 @@ struct MonitorEndpoint {
         if let value = object?.labels[name] { labels[name.asLabelName] = value }
       }
     }
-    let chosenJob =
+    let job =
       (candidate.service ?? candidate.pod)?.labels[monitor.spec.stringAtPath("jobLabel")] ?? ""
-    labels["job"] = chosenJob.isEmpty ? candidate.service?.name ?? monitor.key : chosenJob
+    labels["job"] = job.isEmpty ? candidate.service?.name ?? monitor.key : job
     return labels
   }
 

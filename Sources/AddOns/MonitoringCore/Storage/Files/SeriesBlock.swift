@@ -27,7 +27,7 @@ struct SeriesBlock: Equatable {
     var directory = ByteBuffer()
     var metrics: [Bytes] = []
     let groups = Dictionary(grouping: 0..<head.count) { head[$0].labels[Labels.metricName] }
-    for (name, rows) in groups.sorted(by: { $0.key < $1.key }) {
+    for (name, rows) in groups.sortedByKey {
       let (table, series) = encodeMetric(rows.map { head[$0] })
       directory.write(prefixed: Bytes(name))
       directory.write(number: table.count)
