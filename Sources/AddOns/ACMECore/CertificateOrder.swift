@@ -48,10 +48,11 @@ public struct CertificateOrder: Sendable {
   }
 
   private static func usesKeelsonClass(_ object: StoredObject, in view: ClusterView) -> Bool {
-    object.objectKey?.kind == .ingress
-      ? IngressClasses.findClass(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
+    if object.objectKey?.kind == .ingress {
+      return IngressClasses.findClass(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
         == true
-      : GatewayAPI.keelsonGatewayClass(of: object, in: view) != nil
+    }
+    return GatewayAPI.keelsonGatewayClass(of: object, in: view) != nil
   }
 
   /// Returns the certificates that an Ingress or a Gateway requests.

@@ -23,8 +23,7 @@ public enum CertificateReport: Sendable {
   }
 
   private static func certificateRows(below directory: String, prefix: String, _ check: Check)
-    throws(Errno)
-    -> [JSONValue]
+    throws(Errno) -> [JSONValue]
   {
     var found: [JSONValue] = []
     for entry in try Files.list(directory).sorted() {

@@ -9,9 +9,7 @@ actor StatusReport {
 
   private static let maxAge = Duration.seconds(3)
 
-  init(check: @escaping @Sendable () async throws -> Bytes) {
-    self.check = check
-  }
+  init(check: @escaping @Sendable () async throws -> Bytes) { self.check = check }
 
   func json() async throws -> JSONValue {
     if let latest, latest.finished.map({ Machine.now() - $0 < Self.maxAge }) ?? true {

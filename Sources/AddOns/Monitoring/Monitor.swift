@@ -113,9 +113,7 @@ public final class Monitor {
 
   private func builtInTarget(
     job: String, every interval: Duration, _ page: @escaping MetricsFetcher.BuiltIn
-  )
-    -> ScrapeTarget
-  {
+  ) -> ScrapeTarget {
     pool.fetcher.builtInPages[job] = page
     return ScrapeTarget(
       pool: job, source: .builtIn(job), labels: ["job": job, "instance": "monitor"],

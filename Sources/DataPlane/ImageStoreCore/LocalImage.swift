@@ -26,7 +26,5 @@ public struct LocalImage: Hashable, Sendable {
   /// The labels as one line of text, for an Event.
   public var labels = ""
 
-  public init(id: String) {
-    self.id = id
-  }
+  public init(id: String) { self.id = id }
 }

@@ -47,10 +47,10 @@ struct MarathonFixture {
 }
 
 extension MarathonResponse {
-  var rejectedPaths: [String] { json.arrayMember("details").compactMap { $0["path"]?.string } }
+  var rejectedPaths: [String] { json.at("details").elements.compactMap { $0["path"]?.string } }
 
   /// Returns the apps in each step of a dry run.
   var steps: [[String]] {
-    json.arrayMember("steps").map { $0.arrayMember("actions").compactMap { $0["app"]?.string } }
+    json.at("steps").elements.map { $0.at("actions").elements.compactMap { $0["app"]?.string } }
   }
 }

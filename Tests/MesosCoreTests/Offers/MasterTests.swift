@@ -20,8 +20,7 @@ import Testing
     #expect(rig.pods(in: "keelson-offers").isEmpty)
   }
 
-  @Test mutating func `an offer is rescinded before its pod's deadline, and is then invalid`()
-  {
+  @Test mutating func `an offer is rescinded before its pod's deadline, and is then invalid`() {
     rig.runUntilIdle(after: 28)
     #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 29_000))
     #expect(rig.sentEvents("rescind").isEmpty)

@@ -10,8 +10,7 @@ extension AddOn {
     settings: [
       AddOnSetting(
         name: "size", defaultValue: "20Gi",
-        help: "size of the volume that stores images; it can only be increased",
-        format: .size),
+        help: "size of the volume that stores images; it can only be increased", format: .size),
       AddOnSetting(
         name: "collect-every", defaultValue: "1h",
         help: "interval between garbage collections of unused image data",

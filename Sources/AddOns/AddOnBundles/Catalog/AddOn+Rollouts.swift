@@ -8,10 +8,9 @@ extension AddOn {
     cleanup: Cleanup(
       collections: FollowedCollection.ofRollouts, writes: RolloutController.cleanupWrites)
   ) { context in
-    AddOnBundle(
-      objects: [
-        RolloutBundleParts.kind.definition, ObjectAddress.replicaOverrideSwitch.makeObject(),
-      ]
+    let replicaOverrideSwitch = ObjectAddress.replicaOverrideSwitch.makeObject()
+    return AddOnBundle(
+      objects: [RolloutBundleParts.kind.definition, replicaOverrideSwitch]
         + RBAC.userRoles(of: "rollouts", RolloutBundleParts.resources)
         + RBAC.roleAndBinding(of: "rollouts", RolloutBundleParts.rules),
       process: AddOnProcess(

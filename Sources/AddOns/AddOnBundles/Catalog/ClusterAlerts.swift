@@ -19,8 +19,7 @@ enum ClusterAlerts {
       "StoreHasNoLeader",
       alertExpression(
         #"etcd_server_has_leader{job="kube-etcd"} == 0"#, orFinding: "NoQuorum|MemberIsolated"),
-      for: "1m",
-      severity: "critical",
+      for: "1m", severity: "critical",
       summary: "The store has no leader, as seen by {{ $labels.instance }}. Run: keelson status"),
     alertRule(
       "StoreAlmostFull",

@@ -74,9 +74,7 @@ enum GatewayKinds: OpenAPISchemaBuilding {
 
   private static func referenceSchema(
     _ kind: JSONValue, group: String = "", _ extraFields: JSONValue = [:]
-  )
-    -> JSONValue
-  {
+  ) -> JSONValue {
     let fields: JSONValue = [
       "group": text.merging(["default": .string(group)]), "kind": text.merging(["default": kind]),
       "name": name, "namespace": name,
@@ -154,7 +152,8 @@ enum GatewayKinds: OpenAPISchemaBuilding {
   private static let grpcMatch = objectSchema([
     "method": objectSchema([
       "type": enumSchema("Exact", "RegularExpression"), "service": name, "method": name,
-    ]), "headers": comparisons,
+    ]),
+    "headers": comparisons,
   ])
 
   private static var filter: JSONValue {

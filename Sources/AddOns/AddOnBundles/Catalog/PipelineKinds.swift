@@ -71,9 +71,7 @@ enum PipelineKinds: OpenAPISchemaBuilding {
       "approved": boolean,
     ], required: ["pipeline"])
 
-  private static let revision = text.merging([
-    "maxLength": 255, "pattern": #"^[^-+\s:*][^\s:*]*$"#,
-  ])
+  private static let revision = text.merging(["maxLength": 255, "pattern": #"^[^-+\s:*][^\s:*]*$"#])
 
   private static func nameSchema(length: JSONValue) -> JSONValue {
     text.merging(["maxLength": length, "pattern": "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"])

@@ -31,8 +31,7 @@ public struct DashboardAsset: Sendable {
   public init?(path: String) {
     let path = path == "/page/" ? "/page/index.html" : path
     guard let text = path.removingPrefix("/page/").flatMap({ embeddedFiles[$0] }),
-      let suffix = path.split(byte: ".").last,
-      let type = Self.contentTypes[suffix]
+      let suffix = path.split(byte: ".").last, let type = Self.contentTypes[suffix]
     else { return nil }
     contentType = type
     content = Bytes(text)

@@ -9,9 +9,7 @@ import Linux
 public struct BuildFailure: Error, CustomStringConvertible {
   public let description: String
 
-  public init(_ description: String) {
-    self.description = description
-  }
+  public init(_ description: String) { self.description = description }
 }
 
 extension APIClient {
@@ -60,8 +58,7 @@ extension APIClient {
   }
 
   private func startBuild(of spec: BuildSpec, in namespace: String, progress: (String) -> Void)
-    async throws
-    -> ObjectAddress
+    async throws -> ObjectAddress
   {
     let toolbox = try await fetchToolbox()
     var sent = spec

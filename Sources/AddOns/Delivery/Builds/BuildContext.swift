@@ -101,8 +101,7 @@ public struct BuildContext {
     guard fileCount <= Self.filesMax, sizeBytes <= Self.gibibytesMax << 30 else {
       throw BuildFailure(
         "the build context \(directory) exceeds the limit of \(Self.filesMax) files "
-          + "or \(Self.gibibytesMax) GiB; "
-          + "exclude unneeded files in .dockerignore")
+          + "or \(Self.gibibytesMax) GiB; exclude unneeded files in .dockerignore")
     }
     let frame = TarWriter.fileHeaderAndPadding(
       entry, sizeBytes: Int64(status.size), mode: status.mode & 0o777)

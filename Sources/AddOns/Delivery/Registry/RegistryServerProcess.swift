@@ -44,9 +44,7 @@ final class RegistryServerProcess {
     return true
   }
 
-  func resume() throws(Errno) {
-    try process.signal(.continue)
-  }
+  func resume() throws(Errno) { try process.signal(.continue) }
 
   func readLog() throws(Errno) {
     do throws(Errno) {

@@ -21,9 +21,7 @@ struct RegistryStorage {
     var data: String { path + "/data" }
   }
 
-  init(_ directory: String) {
-    root = directory + "/docker/registry/v2"
-  }
+  init(_ directory: String) { root = directory + "/docker/registry/v2" }
 
   /// Records on disk that a client relies on this blob, so that the record survives a pod restart.
   func markUsed(_ digest: ContentDigest) throws(Errno) {

@@ -86,9 +86,7 @@ public final class RegistrySupervisor {
   private func repairStorage() {
     do {
       for path in try storage.repair() {
-        logger.warn(
-          "cleaned up an incomplete file from an interrupted image push",
-          ["path": path])
+        logger.warn("cleaned up an incomplete file from an interrupted image push", ["path": path])
       }
     } catch {
       logger.error(

@@ -12,9 +12,7 @@ public struct BuildSpec: Hashable, Sendable {
   public var target: String?
   public var ignoresCache = false
 
-  public init(repository: String) {
-    self.repository = repository
-  }
+  public init(repository: String) { self.repository = repository }
 
   /// Returns whether the text is a valid build secret ID, by the rules for the keys of a Secret.
   public static func isSecretID(_ text: String) -> Bool {
@@ -27,8 +25,7 @@ public struct BuildSpec: Hashable, Sendable {
     [
       "--repository=\(namespace)/\(repository)", "--tag=\(tag)", "--file=\(dockerfile)",
       "--target=\(target ?? "")", "--no-cache=\(ignoresCache)",
-    ]
-      + arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
+    ] + arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
   }
 
 }

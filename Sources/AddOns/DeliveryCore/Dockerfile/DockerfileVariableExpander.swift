@@ -29,9 +29,8 @@ struct DockerfileVariableExpander {
     return true
   }
 
-  private mutating func readExpandedText(until end: Unicode.Scalar?, depth: Int) throws(Dockerfile
-    .Failure)
-    -> String
+  private mutating func readExpandedText(until end: Unicode.Scalar?, depth: Int)
+    throws(Dockerfile.Failure) -> String
   {
     var output: [UInt8] = []
     while let byte = rest.popFirst() {

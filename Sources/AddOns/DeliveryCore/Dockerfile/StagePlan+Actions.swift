@@ -37,9 +37,8 @@ extension StagePlan {
     return run
   }
 
-  private func parseMountOptions(_ text: String, _ instruction: Instruction) throws(Dockerfile
-    .Failure)
-    -> [String: String]
+  private func parseMountOptions(_ text: String, _ instruction: Instruction)
+    throws(Dockerfile.Failure) -> [String: String]
   {
     let synonyms = [
       "src": "source", "dst": "target", "destination": "target", "readonly": "ro",

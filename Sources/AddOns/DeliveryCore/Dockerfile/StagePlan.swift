@@ -57,8 +57,8 @@ public struct StagePlan: Sendable {
 
   /// `configuration` is the base image's configuration. `parent` is the plan of the base, if the
   /// base is another stage.
-  public mutating func planSteps(on configuration: JSONValue, parent: StagePlan?) throws(Dockerfile
-    .Failure)
+  public mutating func planSteps(on configuration: JSONValue, parent: StagePlan?)
+    throws(Dockerfile.Failure)
   {
     func configurationStrings(_ name: String) -> [String] {
       configuration.at(name).elements.compactMap(\.string)

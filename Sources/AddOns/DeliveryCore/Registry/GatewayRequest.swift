@@ -43,9 +43,7 @@ public struct GatewayRequest: Sendable {
     }
   }
 
-  public init(_ head: HTTP1RequestHead) {
-    self.head = head
-  }
+  public init(_ head: HTTP1RequestHead) { self.head = head }
 
   /// Returns the TokenReview that identifies the caller. The token is sent as the password.
   public func makeTokenReview() throws(Rejection) -> JSONValue {

@@ -27,9 +27,7 @@ public struct RegistryLogParser: Sendable {
 
     var path: Substring { target.prefix { $0 != "?" } }
     var reads: Bool { method == "GET" || method == "HEAD" }
-    var changesManifest: Bool {
-      !reads && path.split(byte: "/").dropLast().last == "manifests"
-    }
+    var changesManifest: Bool { !reads && path.split(byte: "/").dropLast().last == "manifests" }
 
     /// The digests that the request refers to, at the end of its path or in the parameter `digest`
     /// or `mount`. Their colons may be percent-encoded.

@@ -6,9 +6,7 @@ import KubeClientCore
 import Linux
 
 extension ProjectClient {
-  public enum BuildPolicy: Sendable {
-    case never, missing, all
-  }
+  public enum BuildPolicy: Sendable { case never, missing, all }
 
   /// The settings of builds that do not come from the Compose file.
   public struct BuildOptions: Sendable {
@@ -24,9 +22,7 @@ extension ProjectClient {
   public func build(
     _ project: Project, _ policy: BuildPolicy, options: BuildOptions,
     prepare: () async throws -> Void
-  )
-    async throws -> Project
-  {
+  ) async throws -> Project {
     var images = BuiltImages(
       stored: try await client.get(BuiltImages.configMapAddress(in: name).path))
     var done: Set<ComposeBuildSettings> = []

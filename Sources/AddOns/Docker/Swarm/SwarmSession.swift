@@ -90,9 +90,7 @@ public struct SwarmSession: Sendable {
 
   private func list(
     _ apiVersion: String, _ kind: String, in namespace: String? = nil, labelled label: String = ""
-  )
-    async throws -> [JSONValue]
-  {
+  ) async throws -> [JSONValue] {
     let path = ObjectAddress(apiVersion, kind, namespace: namespace, name: "").collectionPath
     // List items have no `apiVersion` or `kind`.
     let type: JSONValue = ["apiVersion": .string(apiVersion), "kind": .string(kind)]

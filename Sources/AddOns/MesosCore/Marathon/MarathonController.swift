@@ -31,9 +31,7 @@ public struct MarathonController: Controller {
   /// Handles an API request. The response's writes must be in `cache` before the next change.
   public mutating func handleRequest(
     _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
-  )
-    -> MarathonResponse
-  {
+  ) -> MarathonResponse {
     view.observe(cache)
     if let corruption = view.corruption {
       return MarathonResponse(.serviceUnavailable, message: corruption)

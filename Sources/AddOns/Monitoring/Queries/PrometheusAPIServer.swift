@@ -32,8 +32,7 @@ final class PrometheusAPIServer: PlainHTTPDelegate {
 
   init(
     _ settings: MonitorSettings, storage: SeriesStoreHost, registry: MetricsRegistry,
-    loop: EventLoop,
-    logger: Logger
+    loop: EventLoop, logger: Logger
   ) throws {
     allowedClients = settings.allowedClients
     queries = try QueryQueue(storage: storage, registry: registry, loop: loop, logger: logger)

@@ -32,8 +32,7 @@ final class QueryQueue {
     workers = try WorkerPool(threads: Self.runningMax)
     durations = registry.histogram(
       "prometheus_engine_query_duration_seconds",
-      help: "Time to evaluate a query and write the response.",
-      labels: ["slice": "inner_eval"])
+      help: "Time to evaluate a query and write the response.", labels: ["slice": "inner_eval"])
     self.storage = storage
     self.loop = loop
     self.logger = logger

@@ -27,11 +27,8 @@ final class RulerHost {
 
   init(
     directory: String, externalURL: String, storage: SeriesStoreHost, client: APIClient,
-    loop: EventLoop,
-    logger: Logger
-  )
-    throws(Errno)
-  {
+    loop: EventLoop, logger: Logger
+  ) throws(Errno) {
     file = directory + "/alerts.json"
     let saved = Self.loadSavedAlerts(file, logger: logger)
     host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)

@@ -27,9 +27,7 @@ public struct ClusterObjects: Sendable {
     case serviceMonitors = "/apis/monitoring.coreos.com/v1/servicemonitors"
   }
 
-  public init(_ collections: [String: [JSONValue]]) {
-    self.collections = collections
-  }
+  public init(_ collections: [String: [JSONValue]]) { self.collections = collections }
 
   subscript(collection: Collection) -> [ClusterObject] { objects(at: collection.rawValue) ?? [] }
 

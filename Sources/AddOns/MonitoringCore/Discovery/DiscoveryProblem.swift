@@ -52,7 +52,5 @@ public struct DiscoveryProblem: Hashable, Sendable {
 struct DiscoveryError: Error {
   let message: String
 
-  init(_ message: String) {
-    self.message = message
-  }
+  init(_ message: String) { self.message = message }
 }

@@ -18,8 +18,7 @@ public struct NodeMetricsEndpoint: Sendable {
   /// `metrics_path`.
   static let ofAgents = [
     NodeMetricsEndpoint(job: "kubelet", path: "/metrics"),
-    NodeMetricsEndpoint(job: "kubelet", path: "/metrics/cadvisor"),
-    resources,
+    NodeMetricsEndpoint(job: "kubelet", path: "/metrics/cadvisor"), resources,
   ]
 
   /// The `/metrics/resource` endpoint without its container series. cAdvisor's endpoint has the

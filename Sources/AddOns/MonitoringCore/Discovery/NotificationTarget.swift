@@ -65,8 +65,7 @@ public struct NotificationTarget: Sendable {
     let email: EmailMessage? = if case .email(let email) = integration.format { email } else { nil }
     let credentials = EndpointCredentials(
       of: email == nil ? entry["httpConfig"] ?? .null : entry,
-      urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace,
-      in: objects)
+      urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace, in: objects)
     if let path = objects.firstUnlistedPath(credentials.paths.sorted()) {
       return .needs(path: path)
     }
@@ -75,9 +74,7 @@ public struct NotificationTarget: Sendable {
       try credentials.applyToSettings(&settings)
       // A URL may contain a token, so the message does not repeat it.
       let text = try credentials.url() ?? entry.stringAtPath("url")
-      guard let url = email?.server ?? URL(scraping: text),
-        let port = url.effectivePort
-      else {
+      guard let url = email?.server ?? URL(scraping: text), let port = url.effectivePort else {
         throw DiscoveryError(
           "the webhook URL is invalid; use the form http[s]://HOST[:PORT]/PATH, "
             + "and put any user name and password in httpConfig.basicAuth")

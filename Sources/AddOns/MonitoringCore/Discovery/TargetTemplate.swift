@@ -72,8 +72,7 @@ struct TargetTemplate {
     }
     // Pods that run as host processes have the loopback address.
     let isOwnLoopback = address.isLoopback && host == status.podIP
-    guard isOwnLoopback || address.isOpenToAllNamespaces
-    else {
+    guard isOwnLoopback || address.isOpenToAllNamespaces else {
       throw DiscoveryError(
         "\(host) is not an allowed address for a scrape target; "
           + "loopback, link-local, multicast and cloud metadata addresses are blocked")

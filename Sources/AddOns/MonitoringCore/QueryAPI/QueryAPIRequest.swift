@@ -75,9 +75,7 @@ struct QueryAPIRequest {
 struct BadRequest: Error, CustomStringConvertible {
   let description: String
 
-  init(_ description: String) {
-    self.description = description
-  }
+  init(_ description: String) { self.description = description }
 
   init(_ parameter: String, _ reason: String) {
     description = "invalid parameter \(GoStringFormatting.quoted(parameter)): \(reason)"

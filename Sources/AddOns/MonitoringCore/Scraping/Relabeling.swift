@@ -80,9 +80,7 @@ public struct Relabeling: Equatable, Sendable {
     case .lowercase: labels[targetLabel] = source.lowercased()
     case .uppercase: labels[targetLabel] = source.uppercased()
     case .replace:
-      guard let name = try regex.expand(targetLabel, in: source), name.isLabelName else {
-        break
-      }
+      guard let name = try regex.expand(targetLabel, in: source), name.isLabelName else { break }
       labels[name] = try regex.expand(replacement, in: source) ?? ""
     case .labelMap:
       for pair in labels.pairs {

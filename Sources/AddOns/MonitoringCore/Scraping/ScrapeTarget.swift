@@ -112,9 +112,7 @@ public struct ScrapeSettings: Equatable, Sendable {
   /// The maximum number of samples in a response before relabeling.
   public static let linesMax = 200_000
 
-  public init(interval: Duration) {
-    self.interval = interval
-  }
+  public init(interval: Duration) { self.interval = interval }
 
   public var effectiveTimeout: Duration { min(timeout, interval) }
 }

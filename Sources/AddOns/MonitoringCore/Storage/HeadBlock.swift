@@ -45,9 +45,7 @@ struct HeadBlock {
     }
   }
 
-  init(number: Int) {
-    self.number = number
-  }
+  init(number: Int) { self.number = number }
 
   var count: Int { index.count }
 

@@ -14,9 +14,7 @@ struct SeriesCapacityQuota {
   /// The namespace name under which the series that belong to no namespace are counted.
   static let cluster = ""
 
-  init(capacity: Int) {
-    self.capacity = capacity
-  }
+  init(capacity: Int) { self.capacity = capacity }
 
   /// Returns whether a namespace may use the capacity `used` when `free` remains for the others.
   static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }

@@ -50,9 +50,7 @@ extension Evaluator {
 
   private func topOrBottomSamples(
     of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
-  )
-    throws -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     let columns = try samplesByStep(of: members, at: steps)
     var selected = members.map { TimeSeries(labels: $0.labels, samples: []) }
     for step in columns.occupied {

@@ -27,9 +27,7 @@ extension Evaluator {
   func reduceWindows(
     _ range: RangeVector, at steps: EvaluationSteps,
     by value: (SampleWindow, _ step: Int) throws -> Double?
-  )
-    throws -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     let sliding = window(of: range.milliseconds, range.timing, at: steps)
     return try mapSeries(of: range.origin, in: sliding.times) { stored in
       let samples = stored.filter { !$0.isStale }

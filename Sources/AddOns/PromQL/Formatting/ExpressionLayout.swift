@@ -5,9 +5,7 @@ struct ExpressionLayout {
   /// The maximum length of an expression on one line, excluding indentation.
   private static let lineBytesMax = 100
 
-  init(_ text: String) {
-    lines = [text]
-  }
+  init(_ text: String) { lines = [text] }
 
   /// Lays out `head(first, second)`.
   init(_ head: String, enclosing parts: [ExpressionLayout]) {

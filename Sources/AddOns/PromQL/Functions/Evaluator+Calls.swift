@@ -1,7 +1,6 @@
 extension Evaluator {
   func evaluateCall(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps)
-    throws
-    -> [TimeSeries]
+    throws -> [TimeSeries]
   {
     switch function.body {
     case .ofValue(let value): try evaluateValueFunction(arguments, at: steps, by: value)

@@ -59,9 +59,7 @@ extension Function {
     return first.isTotallyOrdered(belowOrEqualTo: second) ? second : first
   }
 
-  private static func goMin(_ first: Double, _ second: Double) -> Double {
-    -goMax(-first, -second)
-  }
+  private static func goMin(_ first: Double, _ second: Double) -> Double { -goMax(-first, -second) }
 
   /// Returns a function for one part of a date. A value that is not a valid time gives NaN.
   private static func dateFunction(_ part: @escaping @Sendable (WallTime) -> Int) -> Function {

@@ -11,8 +11,7 @@ extension Function {
     "deriv": windowFunction(.linear) { $0.regression(around: $0.firstTime)?.slope },
     "predict_linear": Function(
       [.matrix, .scalar], .ofWindow(.linear) { $0.predictedValue(in: $1[0]) }),
-    "holt_winters": smoothing,
-    "double_exponential_smoothing": smoothing,
+    "holt_winters": smoothing, "double_exponential_smoothing": smoothing,
     "count_over_time": windowFunction(.constant) { Double($0.indices.count) },
     "present_over_time": windowFunction(.constant) { _ in 1 },
     "absent_over_time": Function([.matrix], .absent),
@@ -32,9 +31,7 @@ extension Function {
 
   private static func windowFunction(
     _ effort: Complexity, _ value: @escaping @Sendable (SampleWindow) -> Double?
-  )
-    -> Function
-  {
+  ) -> Function {
     Function([.matrix], .ofWindow(effort) { window, _ in value(window) })
   }
 }

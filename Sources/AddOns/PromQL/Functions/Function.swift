@@ -61,12 +61,9 @@ struct Function: Sendable {
   }
 
   private static let ofVectors: [String: Function] = [
-    "time": Function([], result: .scalar, .time),
-    "pi": Function([], result: .scalar, .pi),
-    "scalar": Function([.vector], result: .scalar, .scalar),
-    "vector": Function([.scalar], .vector),
-    "timestamp": Function([.vector], .timestamp),
-    "absent": Function([.vector], .absent),
+    "time": Function([], result: .scalar, .time), "pi": Function([], result: .scalar, .pi),
+    "scalar": Function([.vector], result: .scalar, .scalar), "vector": Function([.scalar], .vector),
+    "timestamp": Function([.vector], .timestamp), "absent": Function([.vector], .absent),
     "sort": Function([.vector], .sort(isDescending: false)),
     "sort_desc": Function([.vector], .sort(isDescending: true)),
     "label_replace": Function([.vector, .string], counts: 5...5, .labelReplace),

@@ -37,7 +37,5 @@ public struct Labels: Hashable, Comparable, Sendable {
 }
 
 extension Labels: ExpressibleByDictionaryLiteral {
-  public init(dictionaryLiteral pairs: (String, String)...) {
-    self.init(pairs)
-  }
+  public init(dictionaryLiteral pairs: (String, String)...) { self.init(pairs) }
 }

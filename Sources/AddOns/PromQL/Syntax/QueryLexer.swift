@@ -13,9 +13,7 @@ struct QueryLexer {
   private static let signsInBraces = ["=~", "!~", "!=", "=", ",", "}"]
   private static let signs = ["==", "!=", "<=", ">="] + "=<>+-*/%^@,:()[]{".map(String.init)
 
-  init(_ text: String) {
-    self.text = Array(text.utf8)
-  }
+  init(_ text: String) { self.text = Array(text.utf8) }
 
   mutating func next() -> QueryToken {
     skipSpaceAndComments()

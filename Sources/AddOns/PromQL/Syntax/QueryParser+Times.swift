@@ -127,7 +127,5 @@ extension QueryParser {
     return .time(sign * time)
   }
 
-  private mutating func parseSign() -> Int64 {
-    !consume("+") && consume("-") ? -1 : 1
-  }
+  private mutating func parseSign() -> Int64 { !consume("+") && consume("-") ? -1 : 1 }
 }

@@ -62,9 +62,7 @@ public struct Template: Sendable {
   /// still fires.
   public func expand(
     labels: Labels, value: Double, externalURL: String = "", query: @escaping Querier
-  )
-    -> String
-  {
+  ) -> String {
     let fields: [String: TemplateValue] = [
       "Labels": .labels(labels), "Value": .number(value), "ExternalLabels": .labels([:]),
       "ExternalURL": .text(externalURL),

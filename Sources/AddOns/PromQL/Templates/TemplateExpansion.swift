@@ -92,9 +92,7 @@ struct TemplateExpansion {
 
   private mutating func call(
     _ function: TemplateFunction, _ terms: [Template.Term], dot: TemplateValue
-  )
-    throws -> TemplateValue
-  {
+  ) throws -> TemplateValue {
     switch function.body {
     case .plain(let body): return try body(try terms.map { try evaluate($0, dot: dot) })
     case .externalURL: return try evaluate(.variable("$externalURL"), dot: dot)

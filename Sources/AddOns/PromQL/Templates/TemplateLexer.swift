@@ -12,9 +12,7 @@ struct TemplateLexer {
   private static let spaces = " \t\r\n".utf8
   private static let signs = [":=", "=", "|", ",", "("]
 
-  init(_ text: String) {
-    rest = Array(text.utf8)[...]
-  }
+  init(_ text: String) { rest = Array(text.utf8)[...] }
 
   mutating func tokenize() throws(TemplateError) -> [Token] {
     var tokens: [Token] = []

@@ -6,9 +6,7 @@ struct TemplateParser {
   private var rest: ArraySlice<TemplateLexer.Token>
   private var variables = ["$"] + Template.predefined.map(\.variable)
 
-  init(_ tokens: [TemplateLexer.Token]) {
-    rest = tokens[...]
-  }
+  init(_ tokens: [TemplateLexer.Token]) { rest = tokens[...] }
 
   mutating func parse() throws(TemplateError) -> [Template.Node] {
     let nodes = try parseNodes(depth: 0)

@@ -62,9 +62,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     }
   }
 
-  var isText: Bool {
-    if case .text = self { true } else { false }
-  }
+  var isText: Bool { if case .text = self { true } else { false } }
 
   func asText() throws(TemplateError) -> String {
     guard isText else { throw .wrongType(expected: "string", got: typeName) }

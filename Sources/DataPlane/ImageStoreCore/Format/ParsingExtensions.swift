@@ -32,9 +32,7 @@ extension JSONValue {
     }
   }
 
-  init(lenient bytes: Bytes) {
-    self = (try? JSONValue(parsing: bytes)) ?? .null
-  }
+  init(lenient bytes: Bytes) { self = (try? JSONValue(parsing: bytes)) ?? .null }
 
   init(strings: [some CustomStringConvertible]) {
     self = .array(strings.map { .string($0.description) })

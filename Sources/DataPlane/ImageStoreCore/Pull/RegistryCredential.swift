@@ -31,9 +31,7 @@ public enum RegistryCredential: Hashable, Sendable {
     }
   }
 
-  var basic: String? {
-    if case .password(let authorization) = self { authorization } else { nil }
-  }
+  var basic: String? { if case .password(let authorization) = self { authorization } else { nil } }
 
   /// A string that differs for different credentials. The image catalog stores its hash.
   public var identity: String {

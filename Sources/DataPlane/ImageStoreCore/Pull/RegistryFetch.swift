@@ -189,9 +189,7 @@ public struct RegistryFetch: Sendable {
   private var rangeStart: Int64 { usesRange ? storedBytes : 0 }
 
   /// Whether the content is verified against a digest, which detects changes in transit.
-  private var hasKnownDigest: Bool {
-    if case .manifest(.tag) = resource { false } else { !isHead }
-  }
+  private var hasKnownDigest: Bool { if case .manifest(.tag) = resource { false } else { !isHead } }
 
   /// The endpoint's credential. The target of a redirect never gets it, even after a challenge.
   private var credential: RegistryCredential? {

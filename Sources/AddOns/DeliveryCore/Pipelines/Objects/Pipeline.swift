@@ -98,7 +98,5 @@ extension JSONValue {
 
   /// Returns the name of a Job that this object owns. A UID prefix distinguishes the Job from that
   /// of a deleted object with the same name.
-  func jobName(for step: String) -> String {
-    "\(name)-\(step)-\(uid.prefix(5))"
-  }
+  func jobName(for step: String) -> String { "\(name)-\(step)-\(uid.prefix(5))" }
 }

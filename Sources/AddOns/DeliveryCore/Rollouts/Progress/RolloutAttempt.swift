@@ -29,9 +29,7 @@ struct RolloutAttempt: Hashable {
   var step: RolloutStrategy.Step { strategy.steps[index] }
   var percent: Int { strategy.replicaPercent(at: index) }
 
-  var isAtPause: Bool {
-    if case .pause = step { stepStartTime != nil } else { false }
-  }
+  var isAtPause: Bool { if case .pause = step { stepStartTime != nil } else { false } }
 
   /// The analysis checks that still need measurements, each with a unique name for the next one.
   var pendingRuns: [(name: String, run: GateRun)] {

@@ -64,13 +64,9 @@ public struct ComposeField: Sendable {
     if case .mapping(let members) = content { members } else { [] }
   }
 
-  var isMapping: Bool {
-    if case .mapping = content { true } else { false }
-  }
+  var isMapping: Bool { if case .mapping = content { true } else { false } }
 
-  var scalar: JSONValue? {
-    if case .scalar(let value) = content { .some(value) } else { .none }
-  }
+  var scalar: JSONValue? { if case .scalar(let value) = content { .some(value) } else { .none } }
 
   var isNull: Bool { scalar?.isNull == true }
 

@@ -98,8 +98,7 @@ extension ComposeSchema {
   private static let network = ComposeSchema(
     supported: "name external internal attachable driver ipam",
     ignored: [
-      "driver_opts enable_ipv4 enable_ipv6": oneNetwork,
-      "labels": "networks cannot have labels",
+      "driver_opts enable_ipv4 enable_ipv6": oneNetwork, "labels": "networks cannot have labels",
     ])
 
   private static let volume = ComposeSchema(supported: "name external driver driver_opts labels")

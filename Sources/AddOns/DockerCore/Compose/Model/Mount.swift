@@ -24,9 +24,7 @@ public struct Mount: Sendable {
     case scratch
   }
 
-  public var volume: ComposeVolume? {
-    if case .volume(let volume) = source { volume } else { nil }
-  }
+  public var volume: ComposeVolume? { if case .volume(let volume) = source { volume } else { nil } }
 }
 
 /// Storage that outlives a container. It becomes a PersistentVolumeClaim.
@@ -105,8 +103,7 @@ extension Mount {
     }
     guard !ignored.isEmpty else { return nil }
     return field.warning(
-      "\(ignored.joined(separator: ",")) has no effect: a tmpfs is always writable and executable"
-    )
+      "\(ignored.joined(separator: ",")) has no effect: a tmpfs is always writable and executable")
   }
 
   private static func tmpfsSource(options: String, in field: ComposeField) throws(ComposeFinding)

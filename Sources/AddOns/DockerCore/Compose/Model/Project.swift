@@ -86,8 +86,7 @@ public struct Project: Sendable {
     if let conflicting = services.first(where: { $0.objectName == added.objectName }) {
       throw field.error(
         "conflicts with service \(conflicting.name): both names convert to the Kubernetes name "
-          + "\(added.objectName); rename one of the services"
-      )
+          + "\(added.objectName); rename one of the services")
     }
     services.append(added)
   }

@@ -114,8 +114,7 @@ struct ServicePodSettings {
     context.seccompProfile = .init { $0.type = "RuntimeDefault" }
     for option in try service["security_opt"]?.list() ?? [] {
       switch try option.text().replacing(bytes: "=", with: ":").splitOnce(at: ":") {
-      case ("no-new-privileges", let value):
-        context.allowPrivilegeEscalation = value == "false"
+      case ("no-new-privileges", let value): context.allowPrivilegeEscalation = value == "false"
       case ("seccomp", "unconfined"): context.seccompProfile?.type = "Unconfined"
       case ("apparmor", "unconfined"): context.appArmorProfile = .init { $0.type = "Unconfined" }
       case ("label", "disable"): break

@@ -59,8 +59,7 @@ public struct ProjectTranslation: Sendable {
     let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
     let workload = makeObject(
-      isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
-      labels: labels(of: service),
+      isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName, labels: labels(of: service),
       ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
     return workload.merging([
       "metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]],

@@ -9,9 +9,7 @@ public struct BuiltImages: Sendable {
     ObjectAddress("v1", "ConfigMap", namespace: project, name: "compose.images")
   }
 
-  public init(stored: JSONValue?) {
-    references = stored?["data"]?.object ?? JSONObject()
-  }
+  public init(stored: JSONValue?) { references = stored?["data"]?.object ?? JSONObject() }
 
   /// The image of a build. A build is identified by its settings, not by the files of its context.
   public subscript(build: ComposeBuildSettings) -> String? {

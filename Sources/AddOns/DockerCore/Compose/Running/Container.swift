@@ -82,21 +82,15 @@ public struct Container: Hashable, Sendable {
     message.nonEmpty ?? reason.nonEmpty ?? "Pending"
   }
 
-  public var isStuck: Bool {
-    if case .stuck = state { true } else { false }
-  }
+  public var isStuck: Bool { if case .stuck = state { true } else { false } }
 
-  public var isRunning: Bool {
-    if case .running = state { true } else { false }
-  }
+  public var isRunning: Bool { if case .running = state { true } else { false } }
 
   public var allowsAnyUser: Bool {
     spec.env.contains { $0.name == ContainerControl.anyUserVariable }
   }
 
-  public var exitCode: Int? {
-    if case .exited(let code) = state { code } else { nil }
-  }
+  public var exitCode: Int? { if case .exited(let code) = state { code } else { nil } }
 
   public var hasRun: Bool {
     switch state {

@@ -40,9 +40,7 @@ extension ProjectInventory {
     translation.volumes.filter { !$0.isExternal }.compactMap { volume in
       guard let found = objects[claimAddress(of: volume)],
         found.annotation(ComposeMetadata.name) == nil
-      else {
-        return nil
-      }
+      else { return nil }
       let annotations = JSONValue.dictionary(translation.nameAnnotations(volume.name))
       return (claimAddress(of: volume), ["metadata": ["annotations": annotations]])
     }

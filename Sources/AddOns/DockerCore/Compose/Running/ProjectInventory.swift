@@ -11,17 +11,14 @@ public struct ProjectInventory: Sendable {
 
   /// The kinds of a project's objects, in the order in which they are deleted.
   private static let kinds = [
-    ("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"),
-    ("v1", "Pod"), ("v1", "Service"),
-    ("networking.k8s.io/v1", "NetworkPolicy"), ("v1", "ConfigMap"), ("v1", "Secret"),
-    ("v1", claimKind),
+    ("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"), ("v1", "Pod"),
+    ("v1", "Service"), ("networking.k8s.io/v1", "NetworkPolicy"), ("v1", "ConfigMap"),
+    ("v1", "Secret"), ("v1", claimKind),
   ]
   public static let workloadKinds = ["Deployment", "StatefulSet", "Job"]
   static let claimKind = "PersistentVolumeClaim"
 
-  public init(project: String) {
-    self.project = project
-  }
+  public init(project: String) { self.project = project }
 
   /// The collections to list, in the order in which they must be passed to `addObjects`.
   public var collections: [ObjectAddress] {

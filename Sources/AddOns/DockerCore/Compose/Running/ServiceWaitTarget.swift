@@ -18,9 +18,7 @@ public struct ServiceWaitTarget: Sendable {
 
     public static let missingPod = waiting("no pod has been created")
 
-    public var isFinal: Bool {
-      if case .waiting = self { false } else { true }
-    }
+    public var isFinal: Bool { if case .waiting = self { false } else { true } }
   }
 
   /// Creates a wait condition that considers only the pods of this version of the workload.

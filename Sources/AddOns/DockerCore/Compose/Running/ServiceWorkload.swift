@@ -71,9 +71,7 @@ public struct ServiceWorkload: Sendable {
   /// Throws if stopping a container might delete the data in a `VOLUME` of its image.
   public func checkStopPreservesVolumes() throws(ComposeFinding) {
     guard InspectedImageSettings(workload: object) == nil, containers.contains(where: \.isRunning)
-    else {
-      return
-    }
+    else { return }
     throw ComposeFinding(
       at: name,
       "the container may keep the data of the image's VOLUME paths outside of any volume; "

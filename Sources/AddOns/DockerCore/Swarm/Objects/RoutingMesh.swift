@@ -17,9 +17,7 @@ public struct RoutingMesh {
     "UDP": [6444, 8472],
   ]
 
-  public init(_ state: SwarmState) {
-    self.state = state
-  }
+  public init(_ state: SwarmState) { self.state = state }
 
   private var addresses: JSONValue {
     .stringArray(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
@@ -68,8 +66,7 @@ public struct RoutingMesh {
       }
       guard isUsed else { continue }
       let owner = state.services.first { $0.spec.owns(other) }?.name
-      throw .portInUse(
-        number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
+      throw .portInUse(number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
     }
   }
 }

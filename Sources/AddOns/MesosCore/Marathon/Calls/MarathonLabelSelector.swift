@@ -28,8 +28,7 @@ struct MarathonLabelSelector {
       else {
         throw MarathonError(
           .badRequest,
-          "invalid label selector \(text); valid example: a==b,c!=d,e in (f,g),h notin (i),j"
-        )
+          "invalid label selector \(text); valid example: a==b,c!=d,e in (f,g),h notin (i),j")
       }
       terms.append(term)
     }

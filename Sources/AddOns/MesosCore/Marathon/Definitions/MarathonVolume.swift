@@ -41,9 +41,7 @@ struct MarathonVolume: Equatable {
 
   private static func source(
     of volume: MarathonField, in app: MarathonField, persistent: [String: Source]
-  )
-    -> Source
-  {
+  ) -> Source {
     if let name = app.secretName(volume["secret"]) { return .secret(name: name) }
     let path = volume["external"].isGiven ? "" : volume["hostPath"].required.text ?? ""
     // A relative path names a persistent volume, or else a directory in the sandbox.

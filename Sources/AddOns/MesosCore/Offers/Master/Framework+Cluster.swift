@@ -19,9 +19,7 @@ extension Framework {
   /// Returns the offer in its next stage, or nil if it has ended.
   private mutating func advancedOffer(
     _ offer: Offer, in cluster: OffersClusterSnapshot, now: WallTime
-  )
-    -> Offer?
-  {
+  ) -> Offer? {
     let pod = cluster.reservations[offer.id]
     let isBroken = pod.map {
       $0.info.isTerminal || $0.meta.isBeingDeleted || $0.unschedulableReason != nil

@@ -14,8 +14,7 @@ extension Master {
     let deadline = now.adding(seconds: OfferLimits.replySeconds)
     do throws(CallError) {
       guard hasRecovered else {
-        throw CallError(
-          "the Mesos scheduler API is still starting; try again", status: 503)
+        throw CallError("the Mesos scheduler API is still starting; try again", status: 503)
       }
       switch try SchedulerCall(parsing: body, from: user) {
       case .subscribe(let info, let known, let isSuppressed):

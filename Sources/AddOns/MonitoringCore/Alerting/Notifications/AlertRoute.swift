@@ -24,9 +24,7 @@ struct AlertRoute: Sendable {
   init(
     _ field: JSONField, below parent: AlertRoute?, receivers: Set<String>,
     errors: inout [JSONFieldError]
-  )
-    throws(JSONFieldError)
-  {
+  ) throws(JSONFieldError) {
     receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
     guard receivers.contains(receiver) else {
       throw field["receiver"].error(

@@ -85,9 +85,7 @@ struct EmailMessage: Sendable {
     try splitEntries(ofList: field.text).map { pieces throws(JSONFieldError) in
       guard let address = pieces.last, pieces.count <= 2, isValidAddressPart(address),
         address.split(byte: "@").count == 2
-      else {
-        throw field.error("expected addresses such as ops@example.com, separated by commas")
-      }
+      else { throw field.error("expected addresses such as ops@example.com, separated by commas") }
       return (address, pieces.count == 2 ? "\(encodedWords(pieces[0])) <\(address)>" : address)
     }
   }

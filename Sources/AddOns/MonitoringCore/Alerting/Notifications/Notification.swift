@@ -35,13 +35,10 @@ struct Notification {
 
   private func alertJSON(_ alert: Alert, end: Int64?) -> JSONValue {
     [
-      "status": end == nil ? "firing" : "resolved",
-      "labels": JSONValue(labels: alert.labels),
+      "status": end == nil ? "firing" : "resolved", "labels": JSONValue(labels: alert.labels),
       "annotations": JSONValue(labels: alert.annotations),
-      "startsAt": JSONValue(time: alert.firingSince),
-      "endsAt": JSONValue(time: end),
-      "generatorURL": .string(alert.generatorURL),
-      "fingerprint": .string(alert.labels.fingerprint),
+      "startsAt": JSONValue(time: alert.firingSince), "endsAt": JSONValue(time: end),
+      "generatorURL": .string(alert.generatorURL), "fingerprint": .string(alert.labels.fingerprint),
     ]
   }
 

@@ -28,9 +28,7 @@ struct Alert: Equatable, Sendable {
   /// Returns a rule's alerts after an evaluation that produced `found`, sorted by their labels.
   static func updatedAlerts(
     _ known: [Alert], found: [Alert], by rule: MonitoringRule.CompiledRule, at time: Int64
-  )
-    -> [Alert]
-  {
+  ) -> [Alert] {
     var missing = Dictionary(known.map { ($0.labels, $0) }) { first, _ in first }
     var alerts: [Alert] = []
     for var alert in found {

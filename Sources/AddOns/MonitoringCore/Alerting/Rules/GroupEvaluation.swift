@@ -44,10 +44,7 @@ public struct GroupEvaluation: Sendable {
 
   private func evaluate(
     _ rule: MonitoringRule, alerts: inout [Alert], over source: OverlaySeriesSource
-  )
-    throws
-    -> [(labels: Labels, value: Double)]
-  {
+  ) throws -> [(labels: Labels, value: Double)] {
     let compiled = try rule.compiled.get()
     let vector = try evaluateVector(of: compiled.query, over: source)
     let maximum = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax

@@ -10,9 +10,7 @@ struct EndpointCredentials {
   private let objects: ClusterObjects
   private var references: [Purpose: Reference] = [:]
 
-  private enum Purpose {
-    case username, password, token, ca, certificate, key, url
-  }
+  private enum Purpose { case username, password, token, ca, certificate, key, url }
 
   private struct Reference {
     let kind: String
@@ -64,7 +62,7 @@ struct EndpointCredentials {
       ("tlsConfig.serverName", serverName),
       ("the authorization token", settings.authorization ?? ""),
     ]
-    for (field, text) in sent where !text.utf8.allSatisfy((0x20..<0x7F).contains) {
+    for (field, text) in sent where !text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) {
       throw DiscoveryError(
         "\(field) contains a line break or another invalid character; use only printable ASCII")
     }

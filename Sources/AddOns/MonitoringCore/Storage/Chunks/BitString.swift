@@ -53,9 +53,7 @@ struct ChunkBitReader {
   private var offset = 0
   private var ahead = BitString()
 
-  init(_ bytes: Bytes) {
-    self.bytes = bytes
-  }
+  init(_ bytes: Bytes) { self.bytes = bytes }
 
   /// Reads 0 to 64 bits.
   mutating func readBits(_ count: Int) throws(FormatError) -> UInt64 {
@@ -98,7 +96,5 @@ extension Int64 {
   /// Maps 0, -1, 1, -2 and so on to 0, 1, 2, 3, so that numbers near zero need few bits.
   var zigzag: UInt64 { UInt64(bitPattern: (self << 1) ^ (self >> 63)) }
 
-  init(zigzag: UInt64) {
-    self = Int64(zigzag >> 1) ^ -Int64(zigzag & 1)
-  }
+  init(zigzag: UInt64) { self = Int64(zigzag >> 1) ^ -Int64(zigzag & 1) }
 }

@@ -11,9 +11,7 @@ enum FormatError: Error, Equatable {
 struct FieldReader {
   private var reader: ByteReader
 
-  init(_ bytes: Bytes) {
-    reader = ByteReader(bytes)
-  }
+  init(_ bytes: Bytes) { reader = ByteReader(bytes) }
 
   /// Reads what `write(checked:)` wrote, and fails if the checksum differs.
   init(checking bytes: Bytes) throws(FormatError) {
@@ -32,9 +30,7 @@ struct FieldReader {
     return Int(number)
   }
 
-  mutating func readDifference() throws(FormatError) -> Int64 {
-    Int64(zigzag: try readVarint())
-  }
+  mutating func readDifference() throws(FormatError) -> Int64 { Int64(zigzag: try readVarint()) }
 
   mutating func readLengthPrefixed() throws(FormatError) -> Bytes {
     do { return try reader.readPrefixed() } catch { throw .damaged }

@@ -76,9 +76,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
 
   private func read(
     _ part: ChunkLocation, in times: ClosedRange<Int64>, into samples: inout [Sample]
-  )
-    throws(FormatError)
-  {
+  ) throws(FormatError) {
     switch part {
     case .head(let index, let row):
       try Chunk.read(heads[index][row].chunks, in: times, into: &samples)
