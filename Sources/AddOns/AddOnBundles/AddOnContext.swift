@@ -1,3 +1,6 @@
+import JSON
+import KubeClientCore
+
 /// The information that an add-on's bundle may depend on, about the cluster and about the host on
 /// which the add-on is enabled.
 public struct AddOnContext: Sendable {
@@ -6,7 +9,7 @@ public struct AddOnContext: Sendable {
   public var directory = ""
   /// The process's data directory. It is retained until the user purges the add-on.
   public var dataDirectory = ""
-  /// The path of the process's kubeconfig, which authenticates as `AddOn.user(of:)`.
+  /// The path of the add-on process's kubeconfig, which authenticates as `AddOn.userName(of:)`.
   public var kubeconfig = ""
   /// The directory that contains the API server's `ca.crt`. If the bundle needs them, it also
   /// contains `store-ca.crt` and the certificates and keys named `api`, `store` and `serving`. All
@@ -45,6 +48,19 @@ public struct AddOnContext: Sendable {
   }
 
   public init() {}
+
+  /// Returns the EndpointSlice that makes the add-on's process the endpoint of a Service.
+  func endpointSlice(for service: ObjectAddress, at host: String, portName: JSONValue) -> JSONValue
+  {
+    ObjectAddress(
+      "discovery.k8s.io/v1", "EndpointSlice", namespace: service.namespace, name: service.name
+    ).makeObject([
+      "metadata": ["labels": ["kubernetes.io/service-name": .string(service.name)]],
+      "addressType": "IPv4",
+      "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
+      "ports": [["name": portName, "port": .integer(port)]],
+    ])
+  }
 
   subscript(setting: String) -> String {
     guard let value = settings[setting] else { preconditionFailure("\(setting) is not declared") }

@@ -1,8 +1,9 @@
 public import Base
 import JSON
+import KubeClientCore
 
-/// The host's record of an add-on that was enabled on it: `D/addons/NAME/addon.json`. It lets the
-/// host start the process and renew the certificates without contacting the cluster.
+/// The content of `addons/NAME/addon.json` in the cluster directory. With this file, a host can
+/// start an add-on's process and renew its certificates without contacting the cluster.
 public struct AddOnInstallation: Hashable, Sendable {
   /// The settings that the user has chosen.
   public var choices: [String: String] = [:]
@@ -22,13 +23,13 @@ public struct AddOnInstallation: Hashable, Sendable {
       let password = fields["password"]?.string
     else { throw .unreadableRecord(location: file) }
     self.init(port: port, password: password)
-    choices = fields["choices"]?.stringMap ?? [:]
+    choices = fields["choices"]?.object?.strings ?? [:]
   }
 
   public var encoded: Bytes {
     let fields: JSONValue = [
       "format": Self.format, "choices": JSONValue(stringMap: choices),
-      "port": .number(JSONNumber(Int64(port))), "password": .string(password),
+      "port": .integer(port), "password": .string(password),
     ]
     return Bytes(fields.text(.indented) + "\n")
   }

@@ -5,23 +5,19 @@ extension ObjectAddress {
   /// `object` is nil if it does not exist.
   public func unhealthyReason(of object: JSONValue?) -> String? {
     guard let object else { return "\(self) is missing" }
-    guard object["metadata"]?["deletionTimestamp"]?.string == nil else {
-      return "\(self) is being deleted"
-    }
+    guard !object.isBeingDeleted else { return "\(self) is being deleted" }
     switch kind {
     case "Deployment", "StatefulSet": return unhealthyReason(ofWorkload: object)
     case "CustomResourceDefinition":
-      let conditions = object["status"]?["conditions"]?.array ?? []
-      let isServed = conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
-      return isServed ? nil : "\(self) is not established"
+      return object.condition("Established")["status"] == "True"
+        ? nil : "\(self) is not established"
     default: return nil
     }
   }
 
   private func unhealthyReason(ofWorkload object: JSONValue) -> String? {
     func statusInteger(_ field: String) -> Int64 { object["status"]?[field]?.int64 ?? 0 }
-    guard statusInteger("observedGeneration") >= object["metadata"]?["generation"]?.int64 ?? 0,
-      statusInteger("updatedReplicas") == statusInteger("replicas")
+    guard object.isObserved, statusInteger("updatedReplicas") == statusInteger("replicas")
     else { return "\(self) is rolling out" }
     let (ready, desired) = (statusInteger("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
     return ready >= max(1, desired) ? nil : "\(self) has \(ready) of \(desired) pods ready"

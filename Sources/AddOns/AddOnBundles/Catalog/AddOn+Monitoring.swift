@@ -33,8 +33,7 @@ extension AddOn {
 
 extension AddOnSetting.ValueFormat {
   fileprivate static let interval = Self(description: "a duration from 1s to 24h, such as 30s") {
-    guard let time = Duration(goText: $0) else { return false }
-    return time >= .seconds(1) && time <= .seconds(86_400)
+    Duration(goText: $0).map { $0 >= .seconds(1) && $0 <= .seconds(86_400) } ?? false
   }
 
   fileprivate static let url = Self(description: "a URL such as https://metrics.example") {
@@ -98,20 +97,13 @@ private struct MonitoringBundle {
     let proxyConfigMap = ObjectAddress(
       "v1", "ConfigMap", namespace: "kube-system", name: "host-service.\(namespace).prometheus")
     let address = "\(context.hostAddress ?? "127.0.0.1"):\(context.port)"
+    let slice = context.hostAddress.map {
+      [context.endpointSlice(for: service, at: $0, portName: "web")]
+    }
     return [
       service.makeObject(["spec": ["ports": [["name": "web", "port": 9090]]]]),
       proxyConfigMap.makeObject(["data": ["web": .string(address)]]),
-    ] + (context.hostAddress.map { [endpointSlice(at: $0)] } ?? [])
-  }
-
-  private func endpointSlice(at host: String) -> JSONValue {
-    let slice = ObjectAddress(
-      "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "prometheus")
-    return slice.makeObject([
-      "metadata": ["labels": ["kubernetes.io/service-name": "prometheus"]], "addressType": "IPv4",
-      "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
-      "ports": [["name": "web", "port": .number(JSONNumber(Int64(context.port)))]],
-    ])
+    ] + (slice ?? [])
   }
 
   // MARK: - RBAC
@@ -131,15 +123,9 @@ private struct MonitoringBundle {
         "metadata": ["annotations": ["kubernetes.io/service-account.name": .string(name)]],
         "type": "kubernetes.io/service-account-token",
       ]),
-      ObjectAddress("rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: name)
-        .makeObject([
-          "roleRef": [
-            "apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "metrics-reader",
-          ],
-          "subjects": [
-            ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]
-          ],
-        ]),
+      RBAC.binding(
+        name, in: namespace, to: "metrics-reader",
+        for: ["kind": "ServiceAccount", "namespace": "kube-system", "name": .string(name)]),
     ]
   }
 
@@ -150,23 +136,16 @@ private struct MonitoringBundle {
     ]
     let reader = ObjectAddress(
       "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
-    let group: JSONValue = "rbac.authorization.k8s.io"
-    let autoscaler = ObjectAddress(
-      "rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: "autoscaler")
+    let autoscaler = RBAC.user("system:kube-controller-manager")
     return RBAC.roleAndBinding(of: "monitoring", rules) + [
       reader.makeObject(["rules": [readRule]]),
-      autoscaler.makeObject([
-        "roleRef": ["apiGroup": group, "kind": "Role", "name": "metrics-reader"],
-        "subjects": [
-          ["apiGroup": group, "kind": "User", "name": "system:kube-controller-manager"]
-        ],
-      ]),
+      RBAC.binding("autoscaler", in: namespace, to: reader.name, for: autoscaler),
     ]
   }
 
   private var rules: JSONValue {
     func watchRule(_ group: JSONValue, _ resources: JSONValue) -> JSONValue {
-      ["apiGroups": [group], "resources": resources, "verbs": ["list", "watch"]]
+      RBAC.rule(group, resources, ["list", "watch"])
     }
     return [
       watchRule("", ["nodes", "namespaces", "pods", "services"]),
@@ -178,8 +157,7 @@ private struct MonitoringBundle {
       watchRule("autoscaling", ["horizontalpodautoscalers"]),
       watchRule("policy", ["poddisruptionbudgets"]),
       watchRule("batch", ["jobs", "cronjobs"]), watchRule(.string(MonitoringKinds.group), ["*"]),
-      ["apiGroups": [""], "resources": ["nodes/proxy"], "verbs": ["get"]],
-      ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
+      RBAC.rule("", ["nodes/proxy"], ["get"]), RBAC.rule("", ["events"], ["create"]),
       RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
       RBAC.rule("authorization.k8s.io", ["subjectaccessreviews"], ["create"]),
       ["nonResourceURLs": ["/metrics"], "verbs": ["get"]],

@@ -21,9 +21,7 @@ private struct OffersBundle {
 
   private let systemNamespace = OfferNames.ownNamespace
   private let taskNamespace = OfferNames.taskNamespace
-  private let podRule: JSONValue = [
-    "apiGroups": [""], "resources": ["pods"], "verbs": ["create", "delete"],
-  ]
+  private let podRule = RBAC.rule("", ["pods"], ["create", "delete"])
 
   var bundle: AddOnBundle {
     let server = AddOnServerBundleParts(addOn: "offers", context: context)
@@ -47,23 +45,16 @@ private struct OffersBundle {
   /// priority, so that no other pod gets the capacity when its reservation is deleted. Neither
   /// preempts pods.
   private var priorityClasses: [JSONValue] {
-    let classes: [(String, JSONValue)] = [
-      (OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000),
-    ]
-    return classes.map { name, value in
-      ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: name)
-        .makeObject(["value": value, "preemptionPolicy": "Never"])
+    [(OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000)].map {
+      ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: $0)
+        .makeObject(["value": .integer($1), "preemptionPolicy": "Never"])
     }
   }
 
   private var rbacObjects: [JSONValue] {
-    let readRule: JSONValue = [
-      "apiGroups": [""], "resources": ["namespaces", "nodes", "pods"], "verbs": ["list", "watch"],
-    ]
-    let configMapRule: JSONValue = [
-      "apiGroups": [""], "resources": ["configmaps"],
-      "verbs": ["list", "watch", "create", "patch", "delete"],
-    ]
+    let readRule = RBAC.rule("", ["namespaces", "nodes", "pods"], ["list", "watch"])
+    let configMapRule = RBAC.rule(
+      "", ["configmaps"], ["list", "watch", "create", "patch", "delete"])
     return RBAC.roleAndBinding(of: "offers", [readRule])
       + RBAC.roleAndBinding(of: "offers", in: systemNamespace, [podRule, configMapRule])
       + RBAC.roleAndBinding(of: "offers", in: taskNamespace, [podRule])

@@ -9,9 +9,7 @@ import Linux
 public struct BuildFailure: Error, CustomStringConvertible {
   public let description: String
 
-  public init(_ description: String) {
-    self.description = description
-  }
+  public init(_ description: String) { self.description = description }
 }
 
 extension APIClient {
@@ -44,15 +42,14 @@ extension APIClient {
     throw BuildFailure("failed to build \(context.directory): \(reason)")
   }
 
-  /// Reads the ConfigMap that describes the toolbox image. Throws if the add-on `pipelines` is not
-  /// enabled.
+  /// Reads the ConfigMap of `BuildToolsImage`. Throws if the add-on `pipelines` is not enabled.
   public func fetchToolbox() async throws -> BuildToolsImage {
     do {
       if let found = try await get(BuildToolsImage.address.path).flatMap(BuildToolsImage.init) {
         return found
       }
     } catch {
-      // The permission to read the toolbox exists only while the add-on is enabled.
+      // The permission to read this ConfigMap exists only while the add-on is enabled.
       guard error.status == 403 else { throw error }
     }
     throw BuildFailure(
@@ -61,8 +58,7 @@ extension APIClient {
   }
 
   private func startBuild(of spec: BuildSpec, in namespace: String, progress: (String) -> Void)
-    async throws
-    -> ObjectAddress
+    async throws -> ObjectAddress
   {
     let toolbox = try await fetchToolbox()
     var sent = spec

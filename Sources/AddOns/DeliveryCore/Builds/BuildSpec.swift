@@ -12,11 +12,9 @@ public struct BuildSpec: Hashable, Sendable {
   public var target: String?
   public var ignoresCache = false
 
-  public init(repository: String) {
-    self.repository = repository
-  }
+  public init(repository: String) { self.repository = repository }
 
-  /// The rules are those for the keys of a Secret.
+  /// Returns whether the text is a valid build secret ID, by the rules for the keys of a Secret.
   public static func isSecretID(_ text: String) -> Bool {
     text.contains { $0 != "." }
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
@@ -27,8 +25,7 @@ public struct BuildSpec: Hashable, Sendable {
     [
       "--repository=\(namespace)/\(repository)", "--tag=\(tag)", "--file=\(dockerfile)",
       "--target=\(target ?? "")", "--no-cache=\(ignoresCache)",
-    ]
-      + arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
+    ] + arguments.sorted(by: <).map { "--build-arg=\($0)=\($1)" }
   }
 
 }

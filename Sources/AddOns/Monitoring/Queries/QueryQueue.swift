@@ -32,14 +32,13 @@ final class QueryQueue {
     workers = try WorkerPool(threads: Self.runningMax)
     durations = registry.histogram(
       "prometheus_engine_query_duration_seconds",
-      help: "Time to evaluate a query and write the response.",
-      labels: ["slice": "inner_eval"])
+      help: "Time to evaluate a query and write the response.", labels: ["slice": "inner_eval"])
     self.storage = storage
     self.loop = loop
     self.logger = logger
   }
 
-  /// `completion` receives nil if the API has no such path.
+  /// Queues a query. `completion` receives nil if the API has no such path.
   func submit(
     _ path: String, _ parameters: PrometheusAPIServer.Parameters, for stream: HTTPStreamID,
     completion: @escaping (QueryAPI.Response?) -> Void

@@ -24,7 +24,7 @@ public struct Relabeling: Equatable, Sendable {
     }
   }
 
-  /// Each step can double the labels, so a few steps could exhaust the memory.
+  /// The error for labels that grow too large. Each relabeling can double their size.
   public struct LabelsTooLargeError: Error, CustomStringConvertible {
     /// The maximum total size of the labels. It must fit the annotations of a pod and of its
     /// Service, which become labels and may have 256 KiB each.
@@ -80,9 +80,7 @@ public struct Relabeling: Equatable, Sendable {
     case .lowercase: labels[targetLabel] = source.lowercased()
     case .uppercase: labels[targetLabel] = source.uppercased()
     case .replace:
-      guard let name = try regex.expand(targetLabel, in: source), name.isLabelName else {
-        break
-      }
+      guard let name = try regex.expand(targetLabel, in: source), name.isLabelName else { break }
       labels[name] = try regex.expand(replacement, in: source) ?? ""
     case .labelMap:
       for pair in labels.pairs {

@@ -50,9 +50,7 @@ extension Evaluator {
 
   private func topOrBottomSamples(
     of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
-  )
-    throws -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     let columns = try samplesByStep(of: members, at: steps)
     var selected = members.map { TimeSeries(labels: $0.labels, samples: []) }
     for step in columns.occupied {
@@ -94,7 +92,7 @@ extension [TimeSeries] {
 }
 
 extension Double {
-  /// NaN sorts last in both directions.
+  /// Compares two values for sorting. NaN sorts last in both directions.
   fileprivate func isOrdered(before other: Double, _ isDescending: Bool) -> Bool {
     other.isNaN ? !isNaN : isDescending ? self > other : self < other
   }

@@ -27,9 +27,7 @@ extension Evaluator {
   func reduceWindows(
     _ range: RangeVector, at steps: EvaluationSteps,
     by value: (SampleWindow, _ step: Int) throws -> Double?
-  )
-    throws -> [TimeSeries]
-  {
+  ) throws -> [TimeSeries] {
     let sliding = window(of: range.milliseconds, range.timing, at: steps)
     return try mapSeries(of: range.origin, in: sliding.times) { stored in
       let samples = stored.filter { !$0.isStale }
@@ -57,7 +55,7 @@ extension Evaluator {
       steps: steps, length: milliseconds, anchor: anchor, offset: timing.offsetMilliseconds)
   }
 
-  /// The result is sorted, so that the source's order affects neither sums nor ties.
+  /// Transforms each series, and sorts them so that the storage order affects no sums or ties.
   private func mapSeries(
     of origin: RangeVector.Origin, in times: ClosedRange<Int64>,
     _ transform: ([Sample]) throws -> [Sample]

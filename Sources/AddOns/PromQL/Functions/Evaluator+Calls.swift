@@ -1,7 +1,6 @@
 extension Evaluator {
   func evaluateCall(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps)
-    throws
-    -> [TimeSeries]
+    throws -> [TimeSeries]
   {
     switch function.body {
     case .ofValue(let value): try evaluateValueFunction(arguments, at: steps, by: value)
@@ -73,8 +72,8 @@ extension Evaluator {
     guard case .selector(let matchers, let timing) = vector else {
       return try series(of: vector, at: steps).mapValues { $0.time.inSeconds }
     }
-    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues
-    { $0.value }
+    return try evaluateInstantSelector(matchers, timing, at: steps) { $0.time.inSeconds }
+      .mapValues { $0.value }
   }
 
   private func evaluateAbsent(of vector: QueryExpression, at steps: EvaluationSteps) throws

@@ -25,18 +25,14 @@ extension URL {
 }
 
 extension JSONValue {
-  /// `subject` names the document in error messages.
+  /// Parses a document. `subject` names it in error messages.
   init(_ bytes: Bytes, as subject: String) throws(ImageError) {
-    do {
-      try self.init(parsing: bytes)
-    } catch {
+    do { try self.init(parsing: bytes) } catch {
       throw .malformed(subject, reason: "invalid JSON: \(error)")
     }
   }
 
-  init(lenient bytes: Bytes) {
-    self = (try? JSONValue(parsing: bytes)) ?? .null
-  }
+  init(lenient bytes: Bytes) { self = (try? JSONValue(parsing: bytes)) ?? .null }
 
   init(strings: [some CustomStringConvertible]) {
     self = .array(strings.map { .string($0.description) })

@@ -86,8 +86,7 @@ public struct Project: Sendable {
     if let conflicting = services.first(where: { $0.objectName == added.objectName }) {
       throw field.error(
         "conflicts with service \(conflicting.name): both names convert to the Kubernetes name "
-          + "\(added.objectName); rename one of the services"
-      )
+          + "\(added.objectName); rename one of the services")
     }
     services.append(added)
   }
@@ -107,8 +106,7 @@ public struct Project: Sendable {
 
   /// Returns the host names by which other services reach this service, as written.
   func hostNames(of service: Service) -> [String] {
-    let links = services.flatMap(\.dependencies).filter { $0.service == service.name }
-    return [service.name] + service.aliases + links.compactMap(\.alias)
+    [service.name] + service.aliases + dependencies(on: service).compactMap(\.alias)
   }
 
   /// Returns the service that a host name resolves to: the service of that name, or else the first

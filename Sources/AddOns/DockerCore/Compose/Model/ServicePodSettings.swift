@@ -83,13 +83,13 @@ struct ServicePodSettings {
         servers.warning(
           "has no effect: the cluster DNS server forwards queries to the host's DNS servers"))
     }
-    let options = try service["dns_opt"]?.stringList().map { $0.splitOnce(at: ":") } ?? []
+    let options = try (service["dns_opt"]?.stringList() ?? []).map { $0.splitOnce(at: ":") }
+      .map {
+        JSONValue.omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)])
+      }
     pod.json["dnsConfig"] = .omittingEmpty([
       "searches": .stringArray(try service["dns_search"]?.stringList() ?? []),
-      "options": .array(
-        options.map {
-          .omittingEmpty(["name": .string($0.head), "value": .optionalString($0.tail)])
-        }),
+      "options": .array(options),
     ])
     for host in service["extra_hosts"]?.members ?? [] {
       hosts += try host.stringList().map {
@@ -114,8 +114,7 @@ struct ServicePodSettings {
     context.seccompProfile = .init { $0.type = "RuntimeDefault" }
     for option in try service["security_opt"]?.list() ?? [] {
       switch try option.text().replacing(bytes: "=", with: ":").splitOnce(at: ":") {
-      case ("no-new-privileges", let value):
-        context.allowPrivilegeEscalation = value == "false"
+      case ("no-new-privileges", let value): context.allowPrivilegeEscalation = value == "false"
       case ("seccomp", "unconfined"): context.seccompProfile?.type = "Unconfined"
       case ("apparmor", "unconfined"): context.appArmorProfile = .init { $0.type = "Unconfined" }
       case ("label", "disable"): break

@@ -69,10 +69,8 @@ public struct Container: Hashable, Sendable {
     }
     if pod.phase == "Failed" { return .stuck(reason: messageOrReason(pod.message, pod.reason)) }
     let unscheduled = pod.conditions.first { $0.reason == "Unschedulable" } ?? .empty
-    let (message, cause) =
-      container.state.waiting.map { ($0.message, $0.reason) } ?? (
-        unscheduled.message, unscheduled.reason
-      )
+    let message = container.state.waiting?.message ?? unscheduled.message
+    let cause = container.state.waiting?.reason ?? unscheduled.reason
     let reason = messageOrReason(message, cause)
     let isPermanent =
       permanentReasons.contains(cause)
@@ -84,21 +82,15 @@ public struct Container: Hashable, Sendable {
     message.nonEmpty ?? reason.nonEmpty ?? "Pending"
   }
 
-  public var isStuck: Bool {
-    if case .stuck = state { true } else { false }
-  }
+  public var isStuck: Bool { if case .stuck = state { true } else { false } }
 
-  public var isRunning: Bool {
-    if case .running = state { true } else { false }
-  }
+  public var isRunning: Bool { if case .running = state { true } else { false } }
 
   public var allowsAnyUser: Bool {
     spec.env.contains { $0.name == ContainerControl.anyUserVariable }
   }
 
-  public var exitCode: Int? {
-    if case .exited(let code) = state { code } else { nil }
-  }
+  public var exitCode: Int? { if case .exited(let code) = state { code } else { nil } }
 
   public var hasRun: Bool {
     switch state {

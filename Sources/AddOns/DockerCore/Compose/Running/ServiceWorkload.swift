@@ -47,13 +47,11 @@ public struct ServiceWorkload: Sendable {
   /// The conditions that the service waits for before it starts, by the object name of each
   /// dependency.
   public var dependencies: [String: ServiceDependency.Condition] {
-    (JSONValue(annotation: object.annotation(ComposeMetadata.dependencies)).object?.strings ?? [:])
+    (object.jsonAnnotation(ComposeMetadata.dependencies).object?.strings ?? [:])
       .compactMapValues(ServiceDependency.Condition.init)
   }
 
-  private var stopRecord: JSONValue {
-    JSONValue(annotation: object.annotation(ComposeMetadata.stopped))
-  }
+  private var stopRecord: JSONValue { object.jsonAnnotation(ComposeMetadata.stopped) }
 
   /// The containers whose pods were deleted when the service was stopped.
   public var stoppedContainers: [Container] {
@@ -73,9 +71,7 @@ public struct ServiceWorkload: Sendable {
   /// Throws if stopping a container might delete the data in a `VOLUME` of its image.
   public func checkStopPreservesVolumes() throws(ComposeFinding) {
     guard InspectedImageSettings(workload: object) == nil, containers.contains(where: \.isRunning)
-    else {
-      return
-    }
+    else { return }
     throw ComposeFinding(
       at: name,
       "the container may keep the data of the image's VOLUME paths outside of any volume; "
@@ -109,12 +105,9 @@ public struct ServiceWorkload: Sendable {
       each.exitCode.map { JSONObject.Member(name: each.pod, value: .integer($0)) }
     }
     let record: JSONValue = ["replicas": .integer(replicas), "exits": .object(JSONObject(exits))]
-    return .patch(
-      address,
-      [
-        "metadata": ["annotations": [ComposeMetadata.stopped: .string(record.text())]],
-        "spec": isJob ? ["suspend": true] : ["replicas": 0],
-      ])
+    let metadata: JSONValue = ["annotations": [ComposeMetadata.stopped: .string(record.text())]]
+    let spec: JSONValue = isJob ? ["suspend": true] : ["replicas": 0]
+    return .patch(address, ["metadata": metadata, "spec": spec])
   }
 
   /// Whether the workload must be deleted before `startWrite` creates it again, as for a Job, which
@@ -159,22 +152,15 @@ public struct ServiceWorkload: Sendable {
   /// Returns the patch that updates the workload to `desired` without replacing its pods, or nil if
   /// they must be replaced.
   public func inPlaceUpdateWrite(to desired: JSONValue) -> APIWrite? {
-    let images = [object, desired].map {
-      AnyKind.Workload(value: $0).spec.template.spec.containers.first?.image
-    }
     guard desired.label(ComposeMetadata.version) == object.label(ComposeMetadata.version),
-      images[0] == images[1]
+      desired.workloadImage == object.workloadImage
     else { return nil }
     var annotations = desired.at("metadata", "annotations").object ?? JSONObject()
     annotations[ComposeMetadata.stopped] = JSONValue.null
     annotations[ComposeMetadata.restartsWith] =
       annotations[ComposeMetadata.restartsWith] ?? JSONValue.null
-    return .patch(
-      address,
-      [
-        "metadata": ["annotations": .object(annotations)],
-        "spec": isJob ? [:] : ["replicas": desired.at("spec", "replicas")],
-      ])
+    let spec: JSONValue = isJob ? [:] : ["replicas": desired.at("spec", "replicas")]
+    return .patch(address, ["metadata": ["annotations": .object(annotations)], "spec": spec])
   }
 
   /// Returns the write that makes the next `up` replace containers that run another image.
@@ -235,9 +221,8 @@ extension ProjectInventory {
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
     let containers = Dictionary(
       grouping: pods.sorted { ($0.pod.count, $0.pod) < ($1.pod.count, $1.pod) }, by: \.service)
-    return topLevelObjects { address, _ in Self.workloadKinds.contains(address.kind) }.sorted {
-      $0.name < $1.name
-    }.map {
+    let addresses = topLevelObjects { address, _ in Self.workloadKinds.contains(address.kind) }
+    return addresses.sorted { $0.name < $1.name }.map {
       ServiceWorkload(
         address: $0, containers: containers[$0.name] ?? [], object: objects[$0] ?? [:],
         isDeleted: deleted.contains($0))

@@ -17,9 +17,7 @@ public struct RoutingMesh {
     "UDP": [6444, 8472],
   ]
 
-  public init(_ state: SwarmState) {
-    self.state = state
-  }
+  public init(_ state: SwarmState) { self.state = state }
 
   private var addresses: JSONValue {
     .stringArray(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
@@ -63,13 +61,12 @@ public struct RoutingMesh {
       throw .portInUse(number, by: "a system service on the nodes")
     }
     for other in state.networkServices where !spec.owns(other) {
-      let usedPorts = PublishedPort.publishedPorts(of: other).filter {
-        $0.transport == port.transport.lowercased()
+      let isUsed = PublishedPort.publishedPorts(of: other).contains {
+        $0.transport == port.transport.lowercased() && $0.number == number
       }
-      guard usedPorts.contains(where: { $0.number == number }) else { continue }
+      guard isUsed else { continue }
       let owner = state.services.first { $0.spec.owns(other) }?.name
-      throw .portInUse(
-        number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
+      throw .portInUse(number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
     }
   }
 }

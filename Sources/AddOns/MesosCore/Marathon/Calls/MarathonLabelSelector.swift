@@ -28,8 +28,7 @@ struct MarathonLabelSelector {
       else {
         throw MarathonError(
           .badRequest,
-          "invalid label selector \(text); valid example: a==b,c!=d,e in (f,g),h notin (i),j"
-        )
+          "invalid label selector \(text); valid example: a==b,c!=d,e in (f,g),h notin (i),j")
       }
       terms.append(term)
     }
@@ -60,7 +59,7 @@ struct MarathonLabelSelector {
     }
   }
 
-  /// A backslash escapes the next character.
+  /// Splits a selector into words and signs. A backslash escapes the next character.
   private static func tokens(in text: String) -> [Token] {
     var tokens: [Token] = []
     var (rest, word) = (text[...], "")

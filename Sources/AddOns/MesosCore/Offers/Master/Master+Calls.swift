@@ -14,8 +14,7 @@ extension Master {
     let deadline = now.adding(seconds: OfferLimits.replySeconds)
     do throws(CallError) {
       guard hasRecovered else {
-        throw CallError(
-          "the Mesos scheduler API is still starting; try again", status: 503)
+        throw CallError("the Mesos scheduler API is still starting; try again", status: 503)
       }
       switch try SchedulerCall(parsing: body, from: user) {
       case .subscribe(let info, let known, let isSuppressed):
@@ -36,7 +35,7 @@ extension Master {
     }
   }
 
-  /// The caller must reconcile afterwards.
+  /// Disconnects the framework whose stream has closed. The caller must then call `reconcile`.
   public mutating func handleConnectionClosed(_ call: CallID, now: WallTime) {
     pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }

@@ -3,16 +3,14 @@ import HTTP
 import JSON
 import Objects
 
-/// The passwords, tokens and certificates that a monitor's endpoint or a webhook reads from the
+/// The passwords, tokens and certificates that a scrape endpoint or a webhook reads from the
 /// Secrets and ConfigMaps of its own namespace.
 struct EndpointCredentials {
   private let endpoint: JSONValue
   private let objects: ClusterObjects
   private var references: [Purpose: Reference] = [:]
 
-  private enum Purpose {
-    case username, password, token, ca, certificate, key, url
-  }
+  private enum Purpose { case username, password, token, ca, certificate, key, url }
 
   private struct Reference {
     let kind: String
@@ -60,10 +58,11 @@ struct EndpointCredentials {
     if !serverName.isEmpty { settings.tls.serverName = serverName }
     // The server name and the authorization are sent in request headers, where a line break would
     // allow request injection.
-    let inHeader = serverName + (settings.authorization ?? "")
-    guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
-      let isNameValid = serverName.utf8.allSatisfy { (0x20..<0x7F).contains($0) }
-      let field = isNameValid ? "the authorization token" : "tlsConfig.serverName"
+    let sent = [
+      ("tlsConfig.serverName", serverName),
+      ("the authorization token", settings.authorization ?? ""),
+    ]
+    for (field, text) in sent where !text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) {
       throw DiscoveryError(
         "\(field) contains a line break or another invalid character; use only printable ASCII")
     }

@@ -27,7 +27,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
 
   /// The errors that made queries skip samples so far, one for each block.
   public var failures: [StorageError] {
-    reader.failures.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
+    reader.failures.withLock { $0 }.valuesByKey
   }
 
   public func headContents() -> HeadContents {
@@ -76,9 +76,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
 
   private func read(
     _ part: ChunkLocation, in times: ClosedRange<Int64>, into samples: inout [Sample]
-  )
-    throws(FormatError)
-  {
+  ) throws(FormatError) {
     switch part {
     case .head(let index, let row):
       try Chunk.read(heads[index][row].chunks, in: times, into: &samples)
