@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import Raft
-import Simulator
+@testable import Simulator
 import Testing
 
 /// Builds small histories of client operations.

@@ -1,5 +1,5 @@
 import Foundation
-import Simulator
+@testable import Simulator
 import Testing
 
 @Suite struct `A control plane under seeded faults` {

@@ -1,5 +1,5 @@
 import Foundation
-import Simulator
+@testable import Simulator
 import Testing
 
 @Suite struct `Real members under seeded faults` {

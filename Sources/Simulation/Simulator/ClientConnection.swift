@@ -9,8 +9,8 @@ struct ClientConnection {
     case client(Int)
     /// Requests the hash of a member's state.
     case prober
-    /// Calls a host's member immediately after it starts. The response must show at least this
-    /// revision.
+    /// Calls the member on this host immediately after the member starts. The response must have at
+    /// least `minimumRevision`.
     case firstCaller(Int, minimumRevision: Int64)
     /// Changes the membership.
     case administrator
@@ -25,10 +25,10 @@ struct ClientConnection {
   let host: Int
   let incarnation: Int
   var isOpen = true
-  var lastArrival = Instant(nanoseconds: 0)
+  var lastArrival = Instant.start
   /// The arrival time of the last request, which keeps requests in order.
-  var lastDelivery = Instant(nanoseconds: 0)
-  var stalledUntil = Instant(nanoseconds: 0)
+  var lastDelivery = Instant.start
+  var stalledUntil = Instant.start
   var nextStream: UInt32 = 1
   /// The incomplete multi-part responses, by stream. Never iterated.
   var streamedResponses: [UInt32: (byteCount: Int, parts: [Bytes])] = [:]
@@ -43,7 +43,20 @@ extension SimulationWorld {
     return connections.count - 1
   }
 
-  /// Sends one item of a stream to the connection's member.
+  /// Sends a request on a new stream of the connection.
+  func sendRequest(_ method: RPCMethod, _ body: Bytes, on connection: Int) {
+    sendItem(.request(nextOrigin(on: connection), method, nil, body: body), on: connection)
+  }
+
+  /// Sends a request to a random member on a new connection, and returns that connection.
+  @discardableResult
+  func sendRequest(_ method: RPCMethod, _ body: Bytes, from owner: ClientConnection.Owner) -> Int {
+    let connection = openConnection(owner, to: random.randomBelow(hosts.count))
+    sendRequest(method, body, on: connection)
+    return connection
+  }
+
+  /// Sends a request, half-close or cancellation to the connection's member.
   func sendItem(_ item: ClientEvent, on connection: Int) {
     let link = connections[connection]
     let arrival = max(
@@ -98,8 +111,8 @@ extension SimulationWorld {
     }
   }
 
-  /// Carries a member's replies to the clients whose connections are still open.
-  func sendReplies(_ batch: ReplyBatch, from host: SimulatedHost) {
+  /// Sends a member's replies to the clients whose connections are still open.
+  func sendReplies(_ batch: ReplyBatch) {
     let bytes = batch.buffer.bytes
     trace.add(bytes)
     for item in batch.items {
@@ -145,7 +158,7 @@ extension SimulationWorld {
     switch connections[connection].owner {
     case .client(let client):
       if misbehavior == .eventsLost, clients[client].isWatch(reply, on: connection),
-        random.randomBool(Probability(1, in: 50))
+        random.oneIn(50)
       {
         return
       }
@@ -177,6 +190,6 @@ extension SimulationWorld {
 }
 
 extension RequestOrigin {
-  /// The index of its connection in `SimulationWorld.connections`.
+  /// The index of the request's connection in `SimulationWorld.connections`.
   fileprivate var number: Int { Int(connection) - 1 }
 }

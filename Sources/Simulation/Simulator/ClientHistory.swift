@@ -1,8 +1,8 @@
-public import Base
-public import EtcdAPI
+import Base
+import EtcdAPI
 
 /// A request of a simulated client.
-public enum SimulatedRequest: Hashable, Sendable {
+enum SimulatedRequest: Hashable, Sendable {
   case range(RangeRequest)
   case put(PutRequest)
   case deleteRange(DeleteRangeRequest)
@@ -14,7 +14,7 @@ public enum SimulatedRequest: Hashable, Sendable {
 }
 
 /// The response to a simulated client's request.
-public enum SimulatedResponse: Hashable, Sendable {
+enum SimulatedResponse: Hashable, Sendable {
   case range(RangeResponse)
   case put(PutResponse)
   case deleteRange(DeleteRangeResponse)
@@ -24,7 +24,7 @@ public enum SimulatedResponse: Hashable, Sendable {
   case leaseRevoke(LeaseRevokeResponse)
   case leaseTimeToLive(LeaseTimeToLiveResponse)
 
-  public var revision: Int64 {
+  var revision: Int64 {
     switch self {
     case .range(let response): response.header?.revision ?? 0
     case .put(let response): response.header?.revision ?? 0
@@ -78,8 +78,8 @@ extension ResponseOp {
 }
 
 /// One call of one client, as that client saw it.
-public struct ClientOperation: Hashable, Sendable {
-  public enum Outcome: Hashable, Sendable {
+struct ClientOperation: Hashable, Sendable {
+  enum Outcome: Hashable, Sendable {
     /// The call may take effect at any time after it started, or never.
     case unknown
     case answered(SimulatedResponse, at: Instant)
@@ -87,19 +87,10 @@ public struct ClientOperation: Hashable, Sendable {
     case refused(EtcdStatus, at: Instant)
   }
 
-  public let client: Int
-  public let request: SimulatedRequest
-  public let startedAt: Instant
-  public var outcome: Outcome
-
-  public init(
-    client: Int, request: SimulatedRequest, startedAt: Instant, outcome: Outcome = .unknown
-  ) {
-    self.client = client
-    self.request = request
-    self.startedAt = startedAt
-    self.outcome = outcome
-  }
+  let client: Int
+  let request: SimulatedRequest
+  let startedAt: Instant
+  var outcome = Outcome.unknown
 
   /// Whether the response must reflect all operations that completed before this one started.
   var isLinearizable: Bool {
@@ -112,46 +103,37 @@ public struct ClientOperation: Hashable, Sendable {
 }
 
 /// The responses that one watcher received, across all its connections.
-public struct WatchRecord: Equatable, Sendable {
-  public struct Delivery: Equatable, Sendable {
-    public let at: Instant
+struct WatchRecord: Equatable, Sendable {
+  struct Delivery: Equatable, Sendable {
+    let at: Instant
     /// The events of one response, with its fragments combined.
-    public let events: [Event]
+    let events: [Event]
     /// The revision of a progress notification, which has no events.
-    public let progress: Int64?
-
-    public init(at: Instant, events: [Event], progress: Int64? = nil) {
-      self.at = at
-      self.events = events
-      self.progress = progress
-    }
+    var progress: Int64?
   }
 
   /// A gap-free sequence of deliveries from one start revision.
-  public struct ContiguousDeliveries: Equatable, Sendable {
-    public let start: Int64
-    public var deliveries: [Delivery] = []
+  struct ContiguousDeliveries: Equatable, Sendable {
+    let start: Int64
+    var deliveries: [Delivery] = []
 
-    public init(start: Int64) {
-      self.start = start
-    }
   }
 
-  public let request: WatchCreateRequest
+  let request: WatchCreateRequest
   /// The sequences of deliveries, in order. A new one starts only after the store reports that the
   /// next revision was compacted.
-  public var runs: [ContiguousDeliveries]
+  var runs: [ContiguousDeliveries]
 
-  public init(request: WatchCreateRequest, start: Int64) {
+  init(request: WatchCreateRequest, start: Int64) {
     self.request = request
     runs = [ContiguousDeliveries(start: start)]
   }
 }
 
 /// Everything that clients observed in one simulation run.
-public struct ClientHistory: Sendable {
-  public var operations: [ClientOperation] = []
-  public var watches: [WatchRecord] = []
+struct ClientHistory: Sendable {
+  var operations: [ClientOperation] = []
+  var watches: [WatchRecord] = []
 
-  public init() {}
+  var deliveries: [WatchRecord.Delivery] { watches.flatMap(\.runs).flatMap(\.deliveries) }
 }

@@ -9,7 +9,7 @@ final class CorruptionScenario {
 
   init(of world: SimulationWorld) {
     self.world = world
-    victim = world.hosts[world.random.randomBelow(world.hosts.count)]
+    victim = world.random.pick(world.hosts)
     world.queue.schedule(.corrupt, after: .seconds(3))
   }
 
@@ -18,12 +18,12 @@ final class CorruptionScenario {
   func scrubOrDamageFile() {
     world.queue.schedule(.corrupt, after: .milliseconds(100 + world.random.randomBelow(900)))
     guard let files = victim.member?.storedFiles else { return }
-    if world.isFaultFree || world.random.randomBool(Probability(1, in: 3)) {
+    if world.isFaultFree || world.random.oneIn(3) {
       world.deliver(
         victim, files.filter { !isIntact($0) }.map { MemberEvent.verificationFailed($0.path) })
-    } else if world.random.randomBool(Probability(1, in: 2)) {
+    } else if world.random.oneIn(2) {
       let candidates = files.filter { $0.path.directory != nil }
-      damage(candidates[world.random.randomBelow(candidates.count)])
+      damage(world.random.pick(candidates))
     }
   }
 
@@ -57,11 +57,11 @@ final class CorruptionScenario {
       }) ?? false
   }
 
-  /// Rewrites the files of the stopped member. Sometimes the process crashes meanwhile.
+  /// Lets the stopped member rewrite its damaged files. Sometimes its process crashes meanwhile.
   func rewriteFiles() {
     let disk = victim.disk
     while !disk.queue.isEmpty { _ = disk.runNext() }
-    if !world.isFaultFree, world.random.randomBool(Probability(1, in: 4)) {
+    if !world.isFaultFree, world.random.oneIn(4) {
       disk.operationsBeforeCrash = world.random.randomBelow(20)
     }
     do throws(MemberError) {
@@ -105,6 +105,6 @@ final class CorruptionScenario {
 
   func waitForLastRepair() {
     world.runUntil(world.queue.now + .seconds(20)) { victim.member?.stats.isReady == true }
-    world.runUntil(world.queue.now + .seconds(4)) { false }
+    world.runUntil(world.queue.now + .seconds(4))
   }
 }

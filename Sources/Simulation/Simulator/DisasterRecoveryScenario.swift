@@ -35,12 +35,8 @@ final class DisasterRecoveryScenario {
   /// Requests a snapshot from random members until one has been received completely.
   func saveBackup() {
     guard backup == nil else { return }
-    let newConnection = world.openConnection(
-      .backup, to: world.random.randomBelow(world.hosts.count))
-    (connection, chunks) = (newConnection, [])
-    world.sendItem(
-      .request(world.nextOrigin(on: newConnection), .snapshot, nil, body: Bytes()),
-      on: newConnection)
+    connection = world.sendRequest(.snapshot, Bytes(), from: .backup)
+    chunks = []
     world.queue.schedule(.saveBackup, after: .seconds(1))
   }
 
@@ -53,7 +49,7 @@ final class DisasterRecoveryScenario {
     }
   }
 
-  // MARK: - The loss
+  // MARK: - Quorum loss and recovery
 
   /// `events` has the events of each revision, and `last` is the newest revision.
   func run(after events: [Int64: [Event]], last: Int64) {
@@ -71,7 +67,7 @@ final class DisasterRecoveryScenario {
       }
     }
     world.counters.disasters += 1
-    world.runUntil(world.queue.now + .seconds(8)) { false }
+    world.runUntil(world.queue.now + .seconds(8))
     checkRecoveredState(Self.expectedKeyValues(at: restoredRevision, events), after: last)
   }
 
@@ -97,7 +93,7 @@ final class DisasterRecoveryScenario {
   }
 
   private func recoverFromSurvivor() throws {
-    let survivor = world.hosts[world.random.randomBelow(world.hosts.count)]
+    let survivor = world.random.pick(world.hosts)
     for host in world.hosts where host !== survivor { host.isVacant = true }
     survivor.configuration.memberList = try StoreMember.forceNewCluster(
       survivor.configuration, disk: survivor.disk)
@@ -117,10 +113,9 @@ final class DisasterRecoveryScenario {
   }
 
   private func checkRecoveredState(_ expected: [KeyValue], after last: Int64) {
-    let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
     let serving = world.hosts.filter { !$0.isVacant }.map(\.number)
     for number in serving {
-      guard case .range(let found) = world.call(.range(all), at: number) else { return }
+      guard case .range(let found) = world.call(.range(.allKeys), at: number) else { return }
       if found.kvs.filter({ $0.lease == 0 }) != expected {
         world.violations.append("m\(number + 1) has \(found.kvs) after a \(kind), not \(expected)")
       }

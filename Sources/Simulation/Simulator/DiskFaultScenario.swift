@@ -16,7 +16,7 @@ extension SimulationWorld {
   func run(_ scenario: DiskFaultScenario) {
     switch scenario {
     case .allSlow: runWithSlowDisks()
-    case .oneHung: runWithHungDisk(of: hosts[random.randomBelow(hosts.count)])
+    case .oneHung: runWithHungDisk(of: random.pick(hosts))
     }
   }
 
@@ -40,7 +40,7 @@ extension SimulationWorld {
       let isReady = stats.isReady && stats.stall == nil
       if isReady == (host === hung) || (host === hung && stats.role == .leader) {
         violations.append(
-          "5 s after the disk of m\(hung.number + 1) hung, m\(host.number + 1) is a "
+          "5 s after the disk of \(hung.name) hung, \(host.name) is a "
             + "\(stats.role) and \(isReady ? "ready" : "not ready")")
       }
       if host !== hung { call(.put(PutRequest(key: "disk", value: "hung")), at: host.number) }
@@ -55,9 +55,8 @@ extension SimulationWorld {
     let end = queue.now + duration
     let body = PutRequest(key: "disk", value: "v").encoded
     while queue.now < end, violations.isEmpty {
-      let connection = openConnection(.unowned, to: random.randomBelow(hosts.count))
-      sendItem(.request(nextOrigin(on: connection), .put, nil, body: body), on: connection)
-      runUntil(min(end, queue.now + .milliseconds(200))) { false }
+      sendRequest(.put, body, from: .unowned)
+      runUntil(min(end, queue.now + .milliseconds(200)))
     }
   }
 }

@@ -14,7 +14,7 @@ struct EventQueue<Event> {
     }
   }
 
-  private(set) var now = Instant(nanoseconds: 0)
+  private(set) var now = Instant.start
   private var heap = Heap<Entry>()
   private var slots: [Event?] = []
   private var freeSlots: [Int] = []

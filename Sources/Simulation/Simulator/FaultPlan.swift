@@ -36,21 +36,17 @@ struct FaultPlan {
   init(random: inout PRNG) {
     heartbeat = .milliseconds(100)
     scale = 1
-    memberCount = random.randomBool(Probability(1, in: 12)) ? 1 : 3
+    memberCount = random.oneIn(12) ? 1 : 3
     clientCount = 3 + random.randomBelow(3)
     faultTime = .seconds(8 + random.randomBelow(10))
     let faultKindCount = random.randomBelow(5)
-    var chosen: [Fault] = []
-    for _ in 0..<faultKindCount {
-      chosen.append(Fault.allCases[random.randomBelow(Fault.allCases.count)])
-    }
-    faults = chosen
+    faults = (0..<faultKindCount).map { _ in random.pick(Fault.allCases) }
     pauseBetweenFaults = 300 + random.randomBelow(2_500)
-    frameLoss = random.randomBool(Probability(1, in: 2)) ? .never : Probability(1, in: 200)
+    frameLoss = random.oneIn(2) ? .never : Probability(1, in: 200)
     streamDelayRate = .never
     segmentBytes = (80 << 10) + (16 << 10) * random.randomBelow(4)
     checkpointLogBytes = (8 << 10) << random.randomBelow(4)
-    logTailBytes = random.randomBool(Probability(1, in: 2)) ? 0 : 4 << 10
+    logTailBytes = random.oneIn(2) ? 0 : 4 << 10
     watches = [
       WatchCreateRequest(key: "k", rangeEnd: "l", startRevision: 1, prevKv: true),
       WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]), startRevision: 1),
@@ -68,11 +64,11 @@ struct FaultPlan {
     ]
     heartbeat = .milliseconds(200)
     scale = 16
-    memberCount = random.randomBool(Probability(1, in: 12)) ? 1 : 3
+    memberCount = random.oneIn(12) ? 1 : 3
     clientCount = 0
     faultTime = .seconds(0)
     let faultKindCount = random.randomBelow(3)
-    let chosen = (0..<faultKindCount).map { _ in kinds[random.randomBelow(kinds.count)] }
+    let chosen = (0..<faultKindCount).map { _ in random.pick(kinds) }
     faults = isFaultFree ? [] : chosen
     pauseBetweenFaults = 2_000 + random.randomBelow(8_000)
     frameLoss =
@@ -80,14 +76,14 @@ struct FaultPlan {
     streamDelayRate = isFaultFree ? .never : Probability(1, in: 40)
     segmentBytes = 512 << 10
     checkpointLogBytes = (128 << 10) << random.randomBelow(4)
-    logTailBytes = random.randomBool(Probability(1, in: 2)) ? 0 : 64 << 10
+    logTailBytes = random.oneIn(2) ? 0 : 64 << 10
     watches = []
     retention = Self.randomRetention([1_000, 5_000, 20_000], &random)
   }
 
   private static func randomRetention(_ milliseconds: [Int], _ random: inout PRNG) -> Duration? {
-    let chosen = milliseconds[random.randomBelow(milliseconds.count)]
-    return random.randomBool(Probability(1, in: 2)) ? .milliseconds(chosen) : nil
+    let chosen = random.pick(milliseconds)
+    return random.oneIn(2) ? .milliseconds(chosen) : nil
   }
 
   /// Sets small limits, so that segments rotate, checkpoints are written and peers need snapshots.
@@ -117,7 +113,7 @@ struct FaultPlan {
 extension SimulationWorld {
   func injectFault() {
     guard !isFaultFree, !plan.faults.isEmpty else { return }
-    let fault = plan.faults[random.randomBelow(plan.faults.count)]
+    let fault = random.pick(plan.faults)
     counters.faults += 1
     inject(fault, at: random.randomBelow(hosts.count))
     queue.schedule(.fault, after: .milliseconds(random.randomBelow(2 * plan.pauseBetweenFaults)))
@@ -156,17 +152,17 @@ extension SimulationWorld {
     }
   }
 
-  /// The host's connections may also break.
+  /// Blocks or unblocks the traffic between a host and its peers. Blocking may break connections.
   private func partitionOrHealHost(_ number: Int, isOneWay: Bool) {
     let isBlocked = random.randomBool(Probability(2, in: 3))
     for peer in hosts.indices where peer != number {
       setBlocked(isBlocked, from: number, to: peer)
       if !isOneWay || !isBlocked { setBlocked(isBlocked, from: peer, to: number) }
-      if isBlocked, random.randomBool(Probability(1, in: 2)) { breakLink(number, peer) }
+      if isBlocked, random.oneIn(2) { breakLink(number, peer) }
     }
   }
 
-  /// Blocked frames are queued and later arrive together.
+  /// Blocks or unblocks a host's outgoing frames. Blocked frames later arrive together.
   private func toggleOutgoingBlock(_ number: Int) {
     for peer in hosts.indices where peer != number {
       let isBlocked = !links[number][peer].isBlocked

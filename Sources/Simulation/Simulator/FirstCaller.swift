@@ -14,10 +14,8 @@ struct PreRestartState {
   /// The minimum revision that the current process must serve.
   private(set) var minimumRevision: Int64 = 0
 
-  init() {}
-
-  /// The state of a member that joins a cluster at this revision, and must not serve an older one.
-  init(joiningAt revision: Int64) {
+  /// A member that joins an existing cluster at `revision` must not serve an older one.
+  init(joiningAt revision: Int64 = 0) {
     minimumRevision = revision
   }
 
@@ -43,12 +41,10 @@ extension SimulationWorld {
       .firstCaller(number, minimumRevision: hosts[number].preRestartState.minimumRevision),
       to: number)
     let range = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
-    sendItem(
-      .request(nextOrigin(on: connection), .range, nil, body: range.encoded), on: connection)
+    sendRequest(.range, range.encoded, on: connection)
     let watch = WatchRequest(
       requestUnion: .create(WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]))))
-    sendItem(
-      .request(nextOrigin(on: connection), .watch, nil, body: watch.encoded), on: connection)
+    sendRequest(.watch, watch.encoded, on: connection)
   }
 
   func checkReplyAfterRestart(_ number: Int, _ minimumRevision: Int64, _ reply: Reply) {

@@ -8,11 +8,11 @@ struct SimulatedLink {
   var isUp = false
   /// Whether this end has not been notified of a broken connection yet.
   var isDisconnectPending = false
-  /// Frames are held, and a long block may break the connection.
+  /// Whether frames are queued in `heldFrames` instead of being delivered.
   var isBlocked = false
   var heldFrames: [SimulatedFrame] = []
   /// The arrival time of the last frame, which keeps frames in order.
-  var lastArrival = Instant(nanoseconds: 0)
+  var lastArrival = Instant.start
   /// The number of frames sent on this connection.
   var sentCount = 0
   var extraLatency = Duration.zero
@@ -30,8 +30,9 @@ struct SimulatedFrame {
 
 extension SimulationWorld {
   func send(_ bytes: Bytes, from source: Int, to target: Int) {
-    guard hosts.indices.contains(target), target != source else { return }
-    guard links[source][target].isUp else { return }
+    guard hosts.indices.contains(target), target != source, links[source][target].isUp else {
+      return
+    }
     links[source][target].sentCount += 1
     // Simulates drops from a full send queue. The queue of a new connection is empty, so its first
     // frames are never dropped.
@@ -54,10 +55,7 @@ extension SimulationWorld {
   func deliverFrame(_ frame: SimulatedFrame) {
     let link = links[frame.source][frame.target]
     guard link.isUp, link.connection == frame.connection else { return }
-    if link.isBlocked {
-      links[frame.source][frame.target].heldFrames.append(frame)
-      return
-    }
+    if link.isBlocked { return links[frame.source][frame.target].heldFrames.append(frame) }
     counters.frames += 1
     deliver(hosts[frame.target], .received(frame.bytes, from: hosts[frame.source].id))
   }
@@ -102,7 +100,8 @@ extension SimulationWorld {
     deliver(hosts[other], .connected(hosts[one].id))
   }
 
-  /// Frames in flight are lost, and each end notices after its own delay.
+  /// Breaks the connection between two hosts. Frames in flight are lost, and each host notices
+  /// after its own delay.
   func breakLink(_ one: Int, _ other: Int) {
     guard links[one][other].isUp else { return }
     for (source, target) in [(one, other), (other, one)] {
@@ -133,8 +132,6 @@ extension SimulationWorld {
   func setBlocked(_ isBlocked: Bool, from source: Int, to target: Int) {
     links[source][target].isBlocked = isBlocked
     guard !isBlocked else { return }
-    let heldFrames = links[source][target].heldFrames
-    links[source][target].heldFrames = []
-    for frame in heldFrames { deliverFrame(frame) }
+    for frame in exchange(&links[source][target].heldFrames, with: []) { deliverFrame(frame) }
   }
 }

@@ -55,9 +55,9 @@ final class SimulatedAdministrator {
     case .rebuild: requestReplacement()
     case .remove: call(.memberRemove, MemberRemoveRequest(id: host.id.value))
     case .awaitStop:
-      if host.isVacant { step = .add(isLearner: world.random.randomBool(Probability(1, in: 2))) }
+      if host.isVacant { step = .add(isLearner: world.random.oneIn(2)) }
     case .add(let isLearner):
-      call(.memberAdd, MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner))
+      call(.memberAdd, MemberAddRequest(peerURLs: host.peerURLs, isLearner: isLearner))
     case .join(let isLearner): startReplacementMember(isLearner: isLearner)
     case .isolated(let until, let isLearner):
       guard world.queue.now >= until else { break }
@@ -71,9 +71,8 @@ final class SimulatedAdministrator {
 
   func received(_ reply: SimulationWorld.Reply, on connection: Int) {
     guard connection == self.connection else { return }
-    let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
     // An error can mean that an earlier call, whose response was lost, already succeeded.
-    switch (step, status) {
+    switch (step, reply.status) {
     case (.remove, .ok), (.remove, .memberNotFound): step = .awaitStop
     case (.add(let isLearner), .ok), (.add(let isLearner), .peerURLsExist):
       step = .join(isLearner: isLearner)
@@ -93,17 +92,15 @@ final class SimulatedAdministrator {
         return stats.map { "\($0.role) \($0.term)/\($0.commitIndex)/\($0.lastIndex)" } ?? "down"
       }
       return world.violations.append(
-        "m\(host.number + 1) is not replaced: stuck at \(step) with \(members)")
+        "\(host.name) is not replaced: stuck at \(step) with \(members)")
     }
-    world.runUntil(world.queue.now + world.plan.healingTime) { false }
+    world.runUntil(world.queue.now + world.plan.healingTime)
   }
-
-  private var peerURLs: [String] { host.peerURLs }
 
   private func chooseMemberToReplace() {
     guard !world.isFaultFree, world.corruption == nil else { return step = .done }
-    host = world.hosts[world.random.randomBelow(world.hosts.count)]
-    if world.random.randomBool(Probability(1, in: 4)) {
+    host = world.random.pick(world.hosts)
+    if world.random.oneIn(4) {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
     }
     connection = nil
@@ -143,7 +140,7 @@ final class SimulatedAdministrator {
   private func requestReplacement() {
     guard host.isVacant else { return }
     world.deliver(
-      world.hosts[world.random.randomBelow(world.hosts.count)], .replacementRequested(host.id))
+      world.random.pick(world.hosts), .replacementRequested(host.id))
     startReplacementMember(isLearner: false)
   }
 
@@ -152,23 +149,21 @@ final class SimulatedAdministrator {
     let memberLists = world.hosts.compactMap { $0.member?.reportedMemberList }
     guard let memberList = memberLists.max(by: { $0.version < $1.version }),
       let entry = memberList.members.first(where: {
-        $0.peerURLs == peerURLs && $0.id != host.id.value
+        $0.peerURLs == host.peerURLs && $0.id != host.id.value
       })
     else { return }
     host.id = NodeID(entry.id)
     host.disk = SimulatedDisk(random: world.random.fork())
-    (host.appliedMark, host.preRestartState) = (
-      nil, PreRestartState(joiningAt: Int64(world.revisionTimes.count) - 1)
-    )
+    host.appliedMark = nil
+    host.preRestartState = PreRestartState(joiningAt: Int64(world.revisionTimes.count) - 1)
     (host.isBeingRemoved, host.isRolledBack, host.isVacant) = (false, false, false)
     host.configuration.id = host.id
     host.configuration.initialMembers = [
-      MemberConfiguration.InitialMember(
-        id: host.id, name: "m\(host.number + 1)", peerURLs: peerURLs)
+      MemberConfiguration.InitialMember(id: host.id, name: host.name, peerURLs: host.peerURLs)
     ]
     host.configuration.memberList = memberList
     world.counters.replacements += 1
-    let isIsolated = !world.isFaultFree && world.random.randomBool(Probability(1, in: 3))
+    let isIsolated = !world.isFaultFree && world.random.oneIn(3)
     if isIsolated { setHostIsolated(true) }
     world.startMember(host.number)
     step =
@@ -184,11 +179,6 @@ final class SimulatedAdministrator {
   }
 
   private func call(_ method: RPCMethod, _ request: some ProtobufMessage) {
-    let newConnection = world.openConnection(
-      .administrator, to: world.random.randomBelow(world.hosts.count))
-    connection = newConnection
-    world.sendItem(
-      .request(world.nextOrigin(on: newConnection), method, nil, body: request.encoded),
-      on: newConnection)
+    connection = world.sendRequest(method, request.encoded, from: .administrator)
   }
 }

@@ -86,8 +86,8 @@ final class SimulatedClient {
 
   // MARK: - The process
 
-  /// Steps the core with an event. As in `CoreHost`, an event caused by an effect is processed
-  /// after all effects of that step.
+  /// Passes an event to `ClientCore` and performs the effects. As in `CoreHost`, an event caused by
+  /// one effect is processed after the remaining effects.
   func handle(_ event: ClientCore.Event) {
     events.append(event)
     guard events.count == 1 else { return }
@@ -113,10 +113,9 @@ final class SimulatedClient {
 
   func pause() { inbox = inbox ?? [] }
 
-  /// Queued input is delivered before expired timers.
+  /// Ends a pause. Queued input is delivered before expired timers.
   func resume() {
-    guard let waiting = inbox else { return }
-    inbox = nil
+    guard let waiting = inbox.take() else { return }
     for input in waiting where !input.isTimer { handleInput(input) }
     for input in waiting where input.isTimer { handleInput(input) }
   }
@@ -149,8 +148,7 @@ final class SimulatedClient {
       openStreams[position].unsent.append(message)
       sendPendingMessages(position)
     case .cancel(let id):
-      guard let position = streamIndex(of: id) else { return }
-      close(openStreams.remove(at: position))
+      if let entry = removeStream(id) { close(entry) }
     case .report(let report): onReport?(report)
     case .wake(let due): world.queue.schedule(.client(number, .tick), at: due)
     }
@@ -171,6 +169,10 @@ final class SimulatedClient {
 
   private func streamIndex(of id: ClientCore.StreamID) -> Int? {
     openStreams.firstIndex { $0.id == id }
+  }
+
+  private func removeStream(_ id: ClientCore.StreamID) -> OpenStream? {
+    streamIndex(of: id).map { openStreams.remove(at: $0) }
   }
 
   private func sendPendingMessages(_ position: Int) {
@@ -226,8 +228,7 @@ final class SimulatedClient {
     case .lost(let connection): endAllStreams(on: connection)
     case .scheduled(.dialed(let host)): finishDial(host)
     case .scheduled(.timedOut(let id)):
-      guard let position = streamIndex(of: id) else { return }
-      let entry = openStreams.remove(at: position)
+      guard let entry = removeStream(id) else { return }
       close(entry)
       end(entry, entry.connection == nil ? .notConnected(to: entry.endpoint) : .deadline)
     case .scheduled(.released(let id)): deliverDelayedMessages(id)
@@ -259,15 +260,14 @@ final class SimulatedClient {
     guard let host = connections.first(where: { $0.value == connection })?.key else { return }
     connections[host] = nil
     for id in openStreams.filter({ $0.connection == connection }).map(\.id) {
-      guard let position = streamIndex(of: id) else { continue }
-      let entry = openStreams.remove(at: position)
+      guard let entry = removeStream(id) else { continue }
       // If the member is still running, it notices the disconnect too.
       world.sendItem(.closed(entry.origin), on: connection)
       end(entry, .lost(entry.connectionFailure("connection reset")))
     }
   }
 
-  /// A nil failure means status OK.
+  /// Reports the end of a stream to `ClientCore`. A nil failure means status OK.
   private func end(_ entry: OpenStream, _ failure: CallFailure?) {
     guard entry.isCall else { return handle(.ended(entry.id, failure)) }
     if let failure { return handle(.responded(entry.id, .failure(failure))) }
@@ -302,7 +302,7 @@ final class SimulatedClient {
       delayMessage(bytes, at: position, milliseconds: Self.holdMillisecondsMax)
     } else if options.streamsLag, !world.isFaultFree, random.randomBool(world.plan.streamDelayRate)
     {
-      let longest = [200, 200, 4_000, Self.holdMillisecondsMax][random.randomBelow(4)]
+      let longest = random.pick([200, 200, 4_000, Self.holdMillisecondsMax])
       delayMessage(bytes, at: position, milliseconds: 1 + random.randomBelow(longest))
     } else {
       handle(.received(openStreams[position].id, bytes))
@@ -316,9 +316,8 @@ final class SimulatedClient {
   }
 
   private func deliverDelayedMessages(_ id: ClientCore.StreamID) {
-    guard let position = streamIndex(of: id), let held = openStreams[position].held else { return }
-    openStreams[position].held = nil
-    for bytes in held { handle(.received(id, bytes)) }
+    guard let position = streamIndex(of: id) else { return }
+    for bytes in openStreams[position].held.take() ?? [] { handle(.received(id, bytes)) }
   }
 }
 

@@ -44,7 +44,7 @@ final class SimulatedDisk: Disk {
       if durable.count != current.count { setDurableLength(current.count) }
     }
 
-    /// Any subset of the dirty sectors survives.
+    /// Simulates a power loss, which a random subset of the dirty sectors survives.
     func crash(_ random: inout PRNG) {
       persistRandomSectors(&random)
       current = durable
@@ -53,7 +53,7 @@ final class SimulatedDisk: Disk {
     private func persistRandomSectors(_ random: inout PRNG) {
       guard isLengthDirty || !dirty.isEmpty else { return }
       if isLengthDirty {
-        setDurableLength(random.randomBool(Probability(1, in: 2)) ? current.count : durable.count)
+        setDurableLength(random.oneIn(2) ? current.count : durable.count)
       }
       let survivalRate = Probability(UInt64(random.randomBelow(5)), in: 4)
       for sector in dirty.sorted() where random.randomBool(survivalRate) { persistSector(sector) }
@@ -145,15 +145,11 @@ final class SimulatedDisk: Disk {
   /// Simulates a power loss and restart.
   func crash() {
     endProcess()
-    for name in directories.keys.sorted() {
-      var inodes: [Inode] = []
-      if let directory = directories[name] {
-        inodes =
-          (directory.current.sorted { $0.key < $1.key }
-          + directory.durable.sorted { $0.key < $1.key }).map(\.value)
-      }
+    for (name, directory) in directories.sorted(by: { $0.key < $1.key }) {
       // An inode may be listed twice. After its first crash it is clean and does not change again.
-      for inode in inodes { inode.crash(&random) }
+      for files in [directory.current, directory.durable] {
+        for (_, inode) in files.sorted(by: { $0.key < $1.key }) { inode.crash(&random) }
+      }
       directories[name]?.crash(&random)
     }
     if misbehavior == .diskSwapped { restoreOldContentIfDue() }
@@ -189,7 +185,7 @@ final class SimulatedDisk: Disk {
   // MARK: - Mapping and damage
 
   func memoryMap(_ path: FilePath) -> MemoryFile? {
-    guard let inode = directories[directory(of: path)]?.current[name(of: path)] else { return nil }
+    guard let inode = try? inode(path) else { return nil }
     let mapping = inode.mapping ?? MemoryFile(inode.current)
     inode.mapping = mapping
     return mapping
@@ -197,7 +193,7 @@ final class SimulatedDisk: Disk {
 
   /// Changes a file durably, without the member's knowledge.
   func tamperWithFile(_ path: FilePath, _ change: (inout [UInt8]) -> Void) {
-    guard let inode = directories[directory(of: path)]?.current[name(of: path)] else { return }
+    guard let inode = try? inode(path) else { return }
     change(&inode.current)
     inode.durable = inode.current
     inode.mapping?.overwrite(with: inode.current)
@@ -213,7 +209,7 @@ final class SimulatedDisk: Disk {
     queue.append(Submission(operations: operations, token: token))
   }
 
-  /// Returns the token and result if the operation completes the submission.
+  /// Runs the next queued operation. Returns the token and error if that ends its submission.
   func runNext() -> (token: DiskToken, error: DiskError?)? {
     guard var submission = queue.popFirst() else { return nil }
     if !submission.operations.isEmpty {
@@ -256,12 +252,12 @@ final class SimulatedDisk: Disk {
         directories[directory(of: source)]?.applyChange(
           .move(name(of: source), to: name(of: target)))
       } else {
-        directories[directory(of: source)]?.applyChange(.remove(name(of: source)))
+        delete(source)
         directories[directory(of: target)]?.applyChange(.set(name(of: target), moved))
       }
     case .remove(let path):
       _ = try inode(path)
-      directories[directory(of: path)]?.applyChange(.remove(name(of: path)))
+      delete(path)
     }
   }
 

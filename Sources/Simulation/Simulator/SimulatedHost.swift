@@ -27,14 +27,14 @@ final class SimulatedHost {
   var isDiskBusy = false
   var isResumeScheduled = false
   /// The disk performs no operation before this time.
-  var stalledUntil = Instant(nanoseconds: 0)
+  var stalledUntil = Instant.start
   var syncDelay = Duration.zero
   /// The additional latency of log syncs only. A commit can wait for several other syncs, so
   /// delaying those could make it time out.
   var logSyncDelay = Duration.zero
   var isDiskHung = false
   var effectsBeforeCrash: Int?
-  /// A disk fault was injected, so the member may stop.
+  /// Whether a disk fault was injected, so the member may stop.
   var mayStop = false
   /// Whether the member is being removed, so it may stop.
   var isBeingRemoved = false
@@ -63,6 +63,7 @@ final class SimulatedHost {
     plan.applySmallLimits(&configuration)
   }
 
+  var name: String { "m\(number + 1)" }
   var isRunning: Bool { member != nil || repair != nil }
   var servesClients: Bool { member != nil && member?.stats.stall != .ownDisk }
   var peerURLs: [String] { ["http://127.0.0.1:\(2380 + number)"] }
@@ -94,7 +95,7 @@ extension SimulationWorld {
     if changesKeys {
       host.configuration.encryption = SimulatedEncryptionKey.randomEncryption(&random)
     }
-    if !isFaultFree, random.randomBool(Probability(1, in: changesKeys ? 3 : 10)) {
+    if !isFaultFree, random.oneIn(changesKeys ? 3 : 10) {
       host.disk.operationsBeforeCrash = random.randomBelow(changesKeys ? 40 : 8)
     }
     do throws(MemberError) {
@@ -121,7 +122,7 @@ extension SimulationWorld {
     }
     // A crash during recovery and a full disk are injected faults.
     guard error.isSimulated else {
-      violations.append("m\(host.number + 1) does not start: \(error)")
+      violations.append("\(host.name) does not start: \(error)")
       return
     }
     host.disk.crash()
@@ -132,7 +133,7 @@ extension SimulationWorld {
 
   /// Kills the process. Half of the time, the machine also loses power and its unsynced data.
   func crashMember(_ number: Int) {
-    endMemberProcess(number, losingPower: random.randomBool(Probability(1, in: 2)))
+    endMemberProcess(number, losingPower: random.oneIn(2))
   }
 
   private func endMemberProcess(_ number: Int, losingPower: Bool) {
@@ -177,14 +178,12 @@ extension SimulationWorld {
     let host = hosts[number]
     guard host.isPaused else { return }
     host.isPaused = false
-    let events = host.inbox
-    host.inbox = []
-    deliver(host, events)
+    deliver(host, exchange(&host.inbox, with: []))
   }
 
   func deliver(_ host: SimulatedHost, _ event: MemberEvent) { deliver(host, [event]) }
 
-  /// Steps the member and performs its effects.
+  /// Passes the events to the host's member and performs the resulting effects.
   func deliver(_ host: SimulatedHost, _ events: [MemberEvent]) {
     if host.repair != nil, let corruption { return corruption.stepRepair(events) }
     guard host.member != nil, !events.isEmpty else { return }
@@ -244,13 +243,10 @@ extension SimulationWorld {
       host.appliedMark = appliedMark
       guard let revision = host.member?.revision, let stats = host.member?.stats else { return }
       host.preRestartState.record(revision: revision, stats: stats)
-    case .reply(let batch):
-      sendReplies(batch, from: host)
+    case .reply(let batch): sendReplies(batch)
     case .password: violations.append("a password is checked, though no client has one")
-    case .report(let report):
-      handleReport(report, from: host)
-    case .stop(let reason):
-      handleStop(host, reason)
+    case .report(let report): handleReport(report, from: host)
+    case .stop(let reason): handleStop(host, reason)
     }
   }
 
@@ -258,18 +254,18 @@ extension SimulationWorld {
     switch report {
     case .roleChanged(let change):
       leaders.add(change, at: host.id)
-      control?.logEvent("m\(host.number + 1)", "\(change.role)", [["term", "\(change.term)"]])
+      control?.logEvent(host.name, "\(change.role)", [["term", "\(change.term)"]])
       violations += leaders.violations
     case .autoCompactionStarted(let revision):
       counters.autoCompactions += 1
-      control?.logEvent("m\(host.number + 1)", "compacts", [["revision", "\(revision)"]])
+      control?.logEvent(host.name, "compacts", [["revision", "\(revision)"]])
     case .compacted:
       counters.compactions += 1
     case .checkpointed:
       counters.checkpoints += 1
       mapSegments(of: host)
     case .hashMismatch(let peer, let revision):
-      violations.append("m\(host.number + 1) and \(peer) have different hashes at \(revision)")
+      violations.append("\(host.name) and \(peer) have different hashes at \(revision)")
     case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged:
       break
     case .segmentReceived(let segment, let file):
@@ -289,7 +285,7 @@ extension SimulationWorld {
         counters.snapshotsInCompaction += 1
       }
     case .malformedFrame(let peer, let error):
-      violations.append("m\(host.number + 1) cannot read a frame of \(peer): \(error)")
+      violations.append("\(host.name) cannot read a frame of \(peer): \(error)")
     }
   }
 
@@ -316,7 +312,7 @@ extension SimulationWorld {
       if host.member?.hasReadDamagedData == true { counters.damagedReads += 1 }
       corruption?.rewriteFiles()
     case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack, .damaged, .diverged:
-      violations.append("m\(host.number + 1) stops without cause: \(reason)")
+      violations.append("\(host.name) stops without cause: \(reason)")
     }
     endMemberProcess(host.number, losingPower: false)
   }
@@ -337,7 +333,7 @@ extension SimulationWorld {
     switch operation {
     case .sync, .syncDirectory:
       delay = .microseconds(200 + random.randomBelow(2_000))
-      if random.randomBool(Probability(1, in: 200)) {
+      if random.oneIn(200) {
         delay = .milliseconds(20 + random.randomBelow(100))
       }
       delay += host.syncDelay
@@ -363,23 +359,21 @@ extension SimulationWorld {
 
 extension MemberEvent {
   fileprivate var isTick: Bool {
-    if case .tick = self { return true }
-    return false
+    if case .tick = self { true } else { false }
   }
 }
 
 extension MemberError {
+  /// Whether an injected disk fault explains this error.
   var isSimulated: Bool {
     switch self {
     case .disk(let error), .log(.disk(let error)):
       switch error {
-      case .noSpace: true
+      case .noSpace, .failed: true
       case .notFound: false
-      case .failed: true
       }
     case .otherCluster, .otherMember, .identityLost, .corrupt, .missing, .unknownVersion,
-      .keyMissing, .state,
-      .log:
+      .keyMissing, .state, .log:
       false
     }
   }

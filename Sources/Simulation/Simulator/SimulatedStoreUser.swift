@@ -15,10 +15,6 @@ struct SimulatedStoreUser {
   /// been sent, and `left` is the number of remaining renewals.
   var renewal: (id: StoreCallID, lease: Int64, since: Instant, left: Int)?
 
-  init(random: PRNG) {
-    self.random = random
-  }
-
   mutating func nextCallID() -> StoreCallID {
     nextCall += 1
     return StoreCallID(nextCall)
@@ -29,7 +25,7 @@ extension SimulationWorld {
   /// Runs one iteration of a user. Occasionally its process is replaced with a new one.
   func runUser(_ number: Int) {
     guard users[number].pending == nil, !isFaultFree else { return }
-    if users[number].client == nil || users[number].random.randomBool(Probability(1, in: 20)) {
+    if users[number].client == nil || users[number].random.oneIn(20) {
       users[number].client?.stop()
       users[number].renewal = nil
       users[number].client = makeClient(
@@ -37,9 +33,9 @@ extension SimulationWorld {
         within: .milliseconds(500 + random.randomBelow(9_000)))
     }
     if !knownLeases.isEmpty, users[number].renewal == nil,
-      users[number].random.randomBool(Probability(1, in: 8))
+      users[number].random.oneIn(8)
     {
-      renewLease(knownLeases[users[number].random.randomBelow(knownLeases.count)], by: number)
+      renewLease(users[number].random.pick(knownLeases), by: number)
     }
     startCall(nextRequest(&users[number].random), by: number)
   }
@@ -139,7 +135,7 @@ extension SimulationWorld {
     users[number].client?.handle(.keepAlive(id, lease: lease))
   }
 
-  /// A failure ends the lease's renewals.
+  /// Records the response to a lease keep-alive. A failure ends the renewals.
   private func handleRenewal(_ result: Result<Bytes, StoreError>, by number: Int) {
     guard case .success(let responseBytes) = result, let renewal = users[number].renewal else {
       users[number].renewal = nil

@@ -9,10 +9,6 @@ struct SimulatedWatcher {
   var client: SimulatedClient?
   var nextWatch: UInt64 = 0
 
-  init(request: WatchCreateRequest, random: PRNG) {
-    self.request = request
-    self.random = random
-  }
 }
 
 extension SimulationWorld {

@@ -52,8 +52,8 @@ public struct SimulationCommand: Sendable {
       printError("--\(flag) must be at least \(minimum)")
       return 2
     }
-    let range = SeedRange(
-      first: UInt64(values.integer("first")), count: UInt64(values.integer("seeds")))
+    let first = UInt64(values.integer("first"))
+    let seeds = first..<first + UInt64(values.integer("seeds"))
     guard let scenario = Scenario(rawValue: values.text("scenario")) else {
       let names = Scenario.allCases.map(\.rawValue).joined(separator: ", ")
       printError("--scenario must be one of \(names)")
@@ -68,81 +68,76 @@ public struct SimulationCommand: Sendable {
       return 2
     }
     let planted = values.text("planted")
-    if !planted.isEmpty { return findPlantedBugs(planted, range) }
+    if !planted.isEmpty { return findPlantedBugs(planted, seeds) }
     var options = ControlPlaneSimulation.Options()
     options.isFaultFree = values.boolean("undisturbed")
     if values.boolean("verbose") { options.log = { printLine($0) } }
     return runSimulations(
-      workloadScenario == nil ? scenario : .workloads, workloadScenario: workloadScenario, range,
+      workloadScenario == nil ? scenario : .workloads, workloadScenario: workloadScenario, seeds,
       options)
   }
 
   /// Returns 0 if every seed passes all checks, and 1 otherwise.
   private func runSimulations(
-    _ scenario: Scenario, workloadScenario: String?, _ range: SeedRange,
+    _ scenario: Scenario, workloadScenario: String?, _ seeds: Range<UInt64>,
     _ options: ControlPlaneSimulation.Options
   ) -> Int32 {
     var failed = 0
     var histories: [StoreSimulation.Counters] = []
-    for seed in range.seeds where scenario.includes(.store) {
+    for seed in seeds where scenario.includes(.store) {
       let report = StoreSimulation.run(seed: seed)
       histories.append(report.counters)
       if printViolations(report.violations, "store", seed, report.trace) { failed += 1 }
     }
     if !histories.isEmpty { printSummary(histories) }
-    for seed in range.seeds where scenario.includes(.members) {
+    for seed in seeds where scenario.includes(.members) {
       let report = StoreSimulation.runReplacingMembers(seed: seed)
       if printViolations(report.violations, "members", seed, report.trace) { failed += 1 }
     }
-    for seed in range.seeds where scenario.includes(.access) {
+    for seed in seeds where scenario.includes(.access) {
       let report = StoreSimulation.runAccessScenario(seed: seed)
       if printViolations(report.violations, "access", seed, report.trace) { failed += 1 }
     }
-    for seed in range.seeds where scenario.includes(.controlPlane) {
+    for seed in seeds where scenario.includes(.controlPlane) {
       let report = ControlPlaneSimulation.run(seed: seed, options: options)
       if printViolations(report.violations, "control-plane", seed, report.trace) { failed += 1 }
     }
-    for seed in range.seeds where scenario.includes(.workloads) {
+    for seed in seeds where scenario.includes(.workloads) {
       let workloadScenario = workloadScenario ?? WorkloadSimulation.defaultScenarioName(of: seed)
       let report = WorkloadSimulation.run(scenario: workloadScenario, seed: seed, options: options)
-      if printViolations(
-        report.violations, "workloads story \(workloadScenario)", seed, report.trace)
-      {
-        failed += 1
-      }
+      let name = "workloads story \(workloadScenario)"
+      if printViolations(report.violations, name, seed, report.trace) { failed += 1 }
     }
-    for seed in range.seeds where scenario.includes(.podLife) {
+    for seed in seeds where scenario.includes(.podLife) {
       let report = PodLifecycleSimulation.run(seed: seed)
       if printViolations(report.violations, "pod-life", seed, report.trace) { failed += 1 }
     }
     var lifecycles: [LifecycleSimulation.Report] = []
-    for seed in range.seeds where scenario.includes(.lifecycle) {
+    for seed in seeds where scenario.includes(.lifecycle) {
       let report = LifecycleSimulation.run(seed: seed, log: options.log)
       lifecycles.append(report)
       if printViolations(report.violations, "lifecycle", seed, report.trace) { failed += 1 }
     }
     if !lifecycles.isEmpty { printSummary(lifecycles) }
-    if scenario.includes(.history) { failed += runHistorySimulations(range) }
-    printLine("\(range.count) seeds starting at \(range.first), \(failed) failed")
+    if scenario.includes(.history) { failed += runHistorySimulations(seeds) }
+    printLine("\(seeds.count) seeds starting at \(seeds.lowerBound), \(failed) failed")
     return failed == 0 ? 0 : 1
   }
 
   /// Runs the `history` scenario for each seed, and returns the number of seeds that fail.
-  private func runHistorySimulations(_ range: SeedRange) -> Int {
-    let reports = range.seeds.map(HistorySimulation.run)
-    func sum(_ count: (HistorySimulation.Report) -> Int) -> Int { reports.map(count).reduce(0, +) }
+  private func runHistorySimulations(_ seeds: Range<UInt64>) -> Int {
+    let reports = seeds.map(HistorySimulation.run)
+    let sum = reports.sum
     printLine(
       "history: \(sum(\.crashes)) crashes, \(sum(\.copies)) gaps filled from a peer, "
         + "\(sum(\.compared)) states compared, \(sum(\.inGaps)) revisions in reported gaps")
-    return zip(range.seeds, reports).count {
+    return zip(seeds, reports).count {
       printViolations($1.violations, "history", $0, UInt64($1.crashes))
     }
   }
 
   private func printSummary(_ histories: [StoreSimulation.Counters]) {
-    func sum(_ counter: (StoreSimulation.Counters) -> Int) -> Int {
-      histories.map(counter).reduce(0, +)
-    }
+    let sum = histories.sum
     printLine(
       "store: \(sum(\.responses)) responses, \(sum(\.crashes)) crashes, \(sum(\.replacements)) "
         + "members replaced (\(sum(\.rollbacks)) rolled back), \(sum(\.snapshots)) snapshots "
@@ -152,9 +147,7 @@ public struct SimulationCommand: Sendable {
   }
 
   private func printSummary(_ reports: [LifecycleSimulation.Report]) {
-    func sum(_ count: (LifecycleSimulation.Report) -> Int) -> Int {
-      reports.map(count).reduce(0, +)
-    }
+    let sum = reports.sum
     printLine(
       "lifecycle: \(sum(\.operations)) operations, \(sum(\.effects)) effects, "
         + "\(sum(\.faults)) random faults, \(sum(\.crashes)) crashes after single effects")
@@ -171,7 +164,7 @@ public struct SimulationCommand: Sendable {
   }
 
   /// Returns 0 if every bug is found, 1 if one is not, and 2 for an unknown bug.
-  private func findPlantedBugs(_ name: String, _ range: SeedRange) -> Int32 {
+  private func findPlantedBugs(_ name: String, _ seeds: Range<UInt64>) -> Int32 {
     guard buildHasPlantedBugs else {
       printError(
         "--planted: this build has no planted bugs; "
@@ -195,12 +188,12 @@ public struct SimulationCommand: Sendable {
     for bug in bugs {
       let clock = ContinuousClock()
       let startedAt = clock.now
-      let found = range.seeds.lazy.compactMap { seed in
+      let found = seeds.lazy.compactMap { seed in
         violation(of: bug, seed: seed).map { (seed: seed, violation: $0) }
       }.first
       let milliseconds = (clock.now - startedAt).milliseconds
       guard let found else {
-        printLine("\(bug): NOT found in \(range.count) seeds, \(milliseconds) ms")
+        printLine("\(bug): NOT found in \(seeds.count) seeds, \(milliseconds) ms")
         missed += 1
         continue
       }
@@ -242,9 +235,6 @@ private enum Scenario: String, CaseIterable {
   func includes(_ other: Scenario) -> Bool { self == .all || self == other }
 }
 
-private struct SeedRange {
-  let first: UInt64
-  let count: UInt64
-
-  var seeds: Range<UInt64> { first..<first + count }
+extension Array {
+  fileprivate func sum(_ counter: (Element) -> Int) -> Int { map(counter).reduce(0, +) }
 }

@@ -10,11 +10,9 @@ extension SimulationWorld {
   func requestStateHashes() {
     for host in hosts where host.member != nil {
       let connection = openConnection(.prober, to: host.number)
-      let origin = nextOrigin(on: connection)
-      let body = HashKVRequest(revision: 0).encoded
-      sendItem(.request(origin, .hashKV, nil, body: body), on: connection)
+      sendRequest(.hashKV, HashKVRequest(revision: 0).encoded, on: connection)
     }
-    if misbehavior == .historyCut, random.randomBool(Probability(1, in: 4)) {
+    if misbehavior == .historyCut, random.oneIn(4) {
       sendCompaction(to: max(1, knownRevision - 1))
     }
     if !isFaultFree { queue.schedule(.sample, after: .milliseconds(300 + random.randomBelow(700))) }
@@ -27,10 +25,7 @@ extension SimulationWorld {
   }
 
   private func sendCompaction(to revision: Int64) {
-    let connection = openConnection(.unowned, to: random.randomBelow(hosts.count))
-    let origin = nextOrigin(on: connection)
-    let body = CompactionRequest(revision: revision).encoded
-    sendItem(.request(origin, .compact, nil, body: body), on: connection)
+    sendRequest(.compact, CompactionRequest(revision: revision).encoded, from: .unowned)
   }
 
   func handleStateHashReply(_ connection: Int, _ reply: Reply) {
@@ -55,11 +50,8 @@ extension SimulationWorld {
   /// history is linearizable.
   func runFinalChecks() {
     guard violations.isEmpty else { return }
-    for host in hosts {
-      guard host.member != nil else {
-        violations.append("m\(host.number + 1) is down after the faults ended")
-        return
-      }
+    if let host = hosts.first(where: { $0.member == nil }) {
+      return violations.append("\(host.name) is down after the faults ended")
     }
     for user in users.indices { abandonCall(user) }
     for number in hosts.indices {
@@ -67,15 +59,14 @@ extension SimulationWorld {
     }
     // Lease expiry is suspended for up to 10 s after an outage. Wait, so that the leases expire
     // before the final read.
-    runUntil(queue.now + .seconds(10)) { false }
+    runUntil(queue.now + .seconds(10))
     var end: RangeResponse?
     for number in hosts.indices {
-      let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
-      if case .range(let response) = call(.range(all), at: number) { end = response }
+      if case .range(let response) = call(.range(.allKeys), at: number) { end = response }
     }
     guard violations.isEmpty, let end else { return }
     requestStateHashes()
-    runUntil(queue.now + .seconds(3)) { false }
+    runUntil(queue.now + .seconds(3))
     checkRetention()
     checkClientHistory(end)
   }
@@ -91,7 +82,7 @@ extension SimulationWorld {
     violations += retention.violations
   }
 
-  /// Performs one call that must succeed.
+  /// Calls the member on a host. Returns nil and records a violation if the first attempt fails.
   @discardableResult func call(_ request: SimulatedRequest, at host: Int) -> SimulatedResponse? {
     guard violations.isEmpty else { return nil }
     users[0].client?.stop()
@@ -146,7 +137,7 @@ extension SimulationWorld {
       default: break
       }
     }
-    for delivery in history.watches.flatMap(\.runs).flatMap(\.deliveries) {
+    for delivery in history.deliveries {
       for event in delivery.events {
         guard let revision = event.kv?.modRevision, let lease = order.leaseEnds[revision] else {
           continue

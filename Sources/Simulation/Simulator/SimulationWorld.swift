@@ -37,6 +37,9 @@ final class SimulationWorld {
   enum Reply {
     case message(stream: UInt32, Bytes, isLast: Bool)
     case end(stream: UInt32, EtcdStatus)
+
+    /// The final status, or OK for a message.
+    var status: EtcdStatus { if case .end(_, let status) = self { status } else { .ok } }
   }
 
   let plan: FaultPlan
@@ -76,7 +79,7 @@ final class SimulationWorld {
   var corruption: CorruptionScenario?
   var access: AccessScenario?
   var diskScenario: DiskFaultScenario?
-  /// Whether the history has been checked. Later revisions are not recorded.
+  /// Whether the clients' history has been checked. Later revisions are not recorded.
   var isHistoryChecked = false
   /// Whether each start of a member uses a randomly chosen encryption key, or none.
   var changesKeys = false
@@ -97,7 +100,7 @@ final class SimulationWorld {
       host.disk.misbehavior = misbehavior
       if misbehavior == .historyHoarded { host.configuration.limits.autoCompaction = .off }
     }
-    links = (0..<size).map { _ in (0..<size).map { _ in SimulatedLink() } }
+    links = Array(repeating: Array(repeating: SimulatedLink(), count: size), count: size)
     users = (0..<plan.clientCount).map { _ in SimulatedStoreUser(random: random.fork()) }
     watchers = plan.watches.map { SimulatedWatcher(request: $0, random: random.fork()) }
     self.random = random
@@ -121,7 +124,7 @@ final class SimulationWorld {
       queue.schedule(.openWatch(watcher: watcher), after: .milliseconds(500 + 10 * watcher))
     }
     queue.schedule(.heal, after: plan.faultTime)
-    runUntil(Instant(nanoseconds: 0) + plan.faultTime + plan.healingTime) { false }
+    runUntil(.start + plan.faultTime + plan.healingTime)
     corruption?.waitForLastRepair()
     administrator?.checkReplacementCompletes()
     runFinalChecks()
@@ -129,7 +132,7 @@ final class SimulationWorld {
 
   /// Processes events until `end` or until a condition holds. Returns whether it holds.
   @discardableResult
-  func runUntil(_ end: Instant, _ isDone: () -> Bool) -> Bool {
+  func runUntil(_ end: Instant, _ isDone: () -> Bool = { false }) -> Bool {
     while violations.isEmpty {
       if isDone() { return true }
       guard queue.now < end, let event = queue.next() else { return isDone() }

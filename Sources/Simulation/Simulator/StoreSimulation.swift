@@ -46,7 +46,6 @@ public enum StoreSimulation {
     public var lockGrants = 0
     public var denials = 0
 
-    public init() {}
   }
 
   /// Deliberately incorrect behavior of the environment, which the checkers must detect.

@@ -4,7 +4,7 @@ import Protobuf
 import StoreClientCore
 
 extension SimulationWorld {
-  /// Every value is written only once, so a value identifies its write.
+  /// Returns a random request. Every value is written only once, so a value identifies its write.
   func nextRequest(_ random: inout PRNG) -> SimulatedRequest {
     let key = Bytes("k\(random.randomBelow(6))")
     switch random.randomBelow(100) {
@@ -12,7 +12,7 @@ extension SimulationWorld {
     case 34..<50: return .transaction(nextTransaction(key, &random))
     case 50..<57: return .deleteRange(nextDeletion(key, &random))
     case 57..<75:
-      return .range(RangeRequest(key: key, serializable: random.randomBool(Probability(1, in: 4))))
+      return .range(RangeRequest(key: key, serializable: random.oneIn(4)))
     case 75..<86: return .range(nextRange(&random))
     case 86..<92:
       nextLease += 1
@@ -40,15 +40,15 @@ extension SimulationWorld {
   private func nextUniqueValue(_ random: inout PRNG) -> Bytes {
     nextValue += 1
     let filler =
-      random.randomBool(Probability(1, in: 10)) ? random.randomBelow(1_500) : random.randomBelow(40)
+      random.oneIn(10) ? random.randomBelow(1_500) : random.randomBelow(40)
     return Bytes("v\(nextValue)" + String(repeating: ".", count: filler))
   }
 
   private func nextPut(_ key: Bytes, _ random: inout PRNG) -> PutRequest {
     var put = PutRequest(
-      key: key, value: nextUniqueValue(&random), prevKv: random.randomBool(Probability(1, in: 2)))
-    if !knownLeases.isEmpty, random.randomBool(Probability(1, in: 3)) {
-      put.lease = knownLeases[random.randomBelow(knownLeases.count)]
+      key: key, value: nextUniqueValue(&random), prevKv: random.oneIn(2))
+    if !knownLeases.isEmpty, random.oneIn(3) {
+      put.lease = random.pick(knownLeases)
       put.key = Bytes("lease\(random.randomBelow(3))")
     }
     return put
@@ -56,13 +56,13 @@ extension SimulationWorld {
 
   private func nextDeletion(_ key: Bytes, _ random: inout PRNG) -> DeleteRangeRequest {
     DeleteRangeRequest(
-      key: key, rangeEnd: random.randomBool(Probability(1, in: 5)) ? Bytes("k9") : Bytes(),
-      prevKv: random.randomBool(Probability(1, in: 2)))
+      key: key, rangeEnd: random.oneIn(5) ? Bytes("k9") : Bytes(),
+      prevKv: random.oneIn(2))
   }
 
   private func nextRange(_ random: inout PRNG) -> RangeRequest {
     var range = RangeRequest(
-      key: "k", rangeEnd: "m", serializable: random.randomBool(Probability(1, in: 4)))
+      key: "k", rangeEnd: "m", serializable: random.oneIn(4))
     switch random.randomBelow(4) {
     case 0: range.limit = 1 + Int64(random.randomBelow(4))
     case 1: range.keysOnly = true
@@ -94,12 +94,12 @@ extension SimulationWorld {
       RequestOp(request: .put(PutRequest(key: key, value: nextUniqueValue(&random), prevKv: true))),
       RequestOp(request: .put(PutRequest(key: other, value: nextUniqueValue(&random)))),
     ]
-    if random.randomBool(Probability(1, in: 3)) {
+    if random.oneIn(3) {
       txn.success[1] = RequestOp(
         request: .deleteRange(DeleteRangeRequest(key: other, prevKv: true)))
     }
     txn.failure = [RequestOp(request: .range(RangeRequest(key: key)))]
-    if random.randomBool(Probability(1, in: 4)) {
+    if random.oneIn(4) {
       txn.failure.append(
         RequestOp(request: .put(PutRequest(key: other, value: nextUniqueValue(&random)))))
     }
@@ -113,6 +113,10 @@ extension SimulationWorld {
     }
     return nil
   }
+}
+
+extension RangeRequest {
+  static let allKeys = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
 }
 
 extension SimulatedRequest {

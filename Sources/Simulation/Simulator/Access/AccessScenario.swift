@@ -23,7 +23,7 @@ final class AccessScenario {
 
   private static let root = userIdentity("root")
   private static let app = userIdentity("app")
-  private static let queue = "lock"
+  private static let lockName = "lock"
 
   private static func userIdentity(_ name: Bytes) -> ClientIdentity {
     ClientIdentity(commonName: "", organizations: [], user: .token(name: name, revision: 1 << 40))
@@ -38,9 +38,7 @@ final class AccessScenario {
     world.startStore()
     setUp(step: 0)
     world.queue.schedule(.heal, after: world.plan.faultTime)
-    world.runUntil(Instant(nanoseconds: 0) + world.plan.faultTime + world.plan.healingTime) {
-      false
-    }
+    world.runUntil(.start + world.plan.faultTime + world.plan.healingTime)
     let before = world.counters
     let isLive = world.runUntil(world.queue.now + .seconds(60)) { [world] in
       world.counters.lockGrants > before.lockGrants && world.counters.denials > before.denials
@@ -102,6 +100,7 @@ final class AccessScenario {
     let mayIgnoreToken = appliedIndexes.contains { $0 < enabledIndex ?? $0 }
     calls.call(.put, PutRequest(key: key, value: key), as: Self.app) { [unowned self] status in
       if status == .userNameEmpty, mayIgnoreToken { return writeGrantedKey(key) }
+      // Code 14 is Unavailable.
       if status != .ok, status.code != 14 {
         world.violations.append("a put of \(key), which is permitted, ends with \(status)")
       }
@@ -123,8 +122,8 @@ final class AccessScenario {
   /// Reads or writes a key after its revocation was acknowledged, as the user or unauthenticated.
   private func accessRevokedKey() {
     let key = revokedKeys.isEmpty ? nil : revokedKeys.suffix(1 + world.random.randomBelow(4)).first
-    let identity = key == nil || world.random.randomBool(Probability(1, in: 4)) ? nil : Self.app
-    let isWrite = world.random.randomBool(Probability(1, in: 2))
+    let identity = key == nil || world.random.oneIn(4) ? nil : Self.app
+    let isWrite = world.random.oneIn(2)
     let request: any ProtobufMessage =
       isWrite ? PutRequest(key: key ?? "key") : RangeRequest(key: key ?? "key")
     calls.call(isWrite ? .put : .range, request, as: identity) { [unowned self] status in
@@ -156,11 +155,11 @@ final class AccessScenario {
   /// Requests the lock. Half of the calls that time out are retried with the same lease, usually on
   /// another member.
   private func acquireLock(_ lease: Int64, expiry: Instant) {
-    let method: RPCMethod = world.random.randomBool(Probability(1, in: 2)) ? .lock : .campaign
-    let request = LockRequest(name: Bytes(Self.queue), lease: lease)
+    let method: RPCMethod = world.random.oneIn(2) ? .lock : .campaign
+    let request = LockRequest(name: Bytes(Self.lockName), lease: lease)
     calls.call(method, request, as: Self.app) { [unowned self] status in
       if status == .ok { return holdLock(lease, expiry: expiry) }
-      guard status.code == 14, world.random.randomBool(Probability(1, in: 2)) else {
+      guard status.code == 14, world.random.oneIn(2) else {
         return scheduleLockContention()
       }
       acquireLock(lease, expiry: expiry)
@@ -176,10 +175,10 @@ final class AccessScenario {
       world.violations.append("the leases \(holder.lease) and \(lease) hold the lock at once")
     }
     holder = (lease, expiry)
-    if world.random.randomBool(Probability(1, in: 10)) { return scheduleLockContention() }
+    if world.random.oneIn(10) { return scheduleLockContention() }
     calls.runAfterRandomDelay(upTo: 600) { [unowned self] in
       if holder?.lease == lease { holder = nil }
-      let request = UnlockRequest(key: Bytes("\(Self.queue)/\(String(lease, radix: 16))"))
+      let request = UnlockRequest(key: Bytes("\(Self.lockName)/\(String(lease, radix: 16))"))
       calls.call(.unlock, request, as: Self.app) { [unowned self] _ in scheduleLockContention() }
     }
   }

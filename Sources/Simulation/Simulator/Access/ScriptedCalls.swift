@@ -4,7 +4,7 @@ import KVStore
 import Protobuf
 import StoreServerCore
 
-/// Timers and single calls to random members, for clients that are written as closures.
+/// Runs timers and sends unary calls to random store members, with a callback for each.
 final class ScriptedCalls {
   private unowned let world: SimulationWorld
   /// Keyed by timer number and by connection. Neither is iterated, so their order does not matter.
@@ -46,7 +46,6 @@ final class ScriptedCalls {
   func fireTimer(_ timer: Int) { timers.removeValue(forKey: timer)?() }
 
   func received(_ reply: SimulationWorld.Reply, on connection: Int) {
-    let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
-    completions.removeValue(forKey: connection)?(status)
+    completions.removeValue(forKey: connection)?(reply.status)
   }
 }

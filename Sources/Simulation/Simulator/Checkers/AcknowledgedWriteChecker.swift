@@ -1,11 +1,11 @@
 import Base
-public import EtcdAPI
+import EtcdAPI
 
 /// Checks that no acknowledged write is lost: at the end, no key is older than its last
 /// acknowledged change.
-public enum AcknowledgedWriteChecker {
+enum AcknowledgedWriteChecker {
   /// `end` is a final read of all keys.
-  public static func check(_ operations: [ClientOperation], end: RangeResponse) -> [String] {
+  static func check(_ operations: [ClientOperation], end: RangeResponse) -> [String] {
     var violations: [String] = []
     let revision = end.header?.revision ?? 0
     var newest: [Bytes: Int64] = [:]
@@ -33,13 +33,12 @@ public enum AcknowledgedWriteChecker {
     -> [Bytes]
   {
     switch (request, response) {
-    case (.put(let put), _): return [put.key]
+    case (.put(let put), _): [put.key]
     case (.transaction(let txn), .transaction(let txnResponse)):
-      return (txnResponse.succeeded ? txn.success : txn.failure).compactMap { inner in
-        if case .put(let put) = inner.request { return put.key }
-        return nil
+      (txnResponse.succeeded ? txn.success : txn.failure).compactMap { operation in
+        if case .put(let put) = operation.request { put.key } else { nil }
       }
-    default: return []
+    default: []
     }
   }
 }

@@ -1,5 +1,5 @@
 import Base
-public import EtcdAPI
+import EtcdAPI
 
 /// Checks that one order of all operations, both single-key and transactions, explains every
 /// response and is consistent with real time.
@@ -7,17 +7,17 @@ public import EtcdAPI
 /// Revisions give the order of acknowledged writes, so the search covers only unacknowledged
 /// revisions, created by writes without a response or by lease expiry. It is exponential in the
 /// worst case and therefore bounded; reaching the bound counts as a violation.
-public struct LinearizabilityChecker {
-  public struct Result: Sendable {
-    public var violations: [String] = []
+struct LinearizabilityChecker {
+  struct Result: Sendable {
+    var violations: [String] = []
     /// The events of each revision in the order that was found.
-    public var events: [Int64: [Event]] = [:]
+    var events: [Int64: [Event]] = [:]
     /// The lease ID for each revision that a lease expiry created.
-    public var leaseEnds: [Int64: Int64] = [:]
-    public var steps = 0
+    var leaseEnds: [Int64: Int64] = [:]
+    var steps = 0
   }
 
-  public static let stepsMax = 20_000
+  static let stepsMax = 20_000
 
   private let operations: [ClientOperation]
   private let times: RevisionTimeline
@@ -36,7 +36,7 @@ public struct LinearizabilityChecker {
   private var last: Int64 = 1
   private var result = Result()
 
-  public static func check(_ history: ClientHistory) -> Result {
+  static func check(_ history: ClientHistory) -> Result {
     var checker = LinearizabilityChecker(history)
     checker.checkRealTimeOrder()
     if checker.result.violations.isEmpty { checker.searchForLinearization() }
@@ -53,11 +53,7 @@ public struct LinearizabilityChecker {
       case .answered(let response, _): classifyOperation(index, response)
       }
     }
-    for watch in history.watches {
-      for delivery in watch.runs.flatMap(\.deliveries) {
-        for event in delivery.events { recordObservedEvent(event) }
-      }
-    }
+    for event in history.deliveries.flatMap(\.events) { recordObservedEvent(event) }
   }
 
   private mutating func classifyOperation(_ index: Int, _ response: SimulatedResponse) {
@@ -145,8 +141,8 @@ public struct LinearizabilityChecker {
         return
       }
       let revision = state.revision + 1
-      var failure = applyNextRevision(&state, used: &used, choices: &choices)
-      if failure == nil { failure = firstReadMismatch(state) }
+      let failure =
+        applyNextRevision(&state, used: &used, choices: &choices) ?? firstReadMismatch(state)
       guard let failure else { continue }
       if revision >= deepest.revision { deepest = (revision, failure) }
       guard backtrack(&state, &used, &choices) else {
@@ -172,7 +168,7 @@ public struct LinearizabilityChecker {
     return applyNextCandidate(&state, &used, &choices)
   }
 
-  /// Applies the next candidate of the newest choice.
+  /// Applies the next candidate write of the newest choice point. Returns the mismatch, if any.
   private mutating func applyNextCandidate(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [ChoicePoint]
   ) -> String? {
@@ -183,8 +179,8 @@ public struct LinearizabilityChecker {
     return apply(candidate, &state)
   }
 
-  /// Returns to the newest choice with a remaining candidate and applies it. Returns false if there
-  /// is none.
+  /// Returns to the newest choice point and applies its next candidate write, until one is
+  /// consistent with the reads. Returns false if none is.
   private mutating func backtrack(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [ChoicePoint]
   ) -> Bool {
@@ -334,15 +330,11 @@ struct RevisionTimeline {
       guard case .answered(let response, let at) = operation.outcome else { continue }
       seen.append((at, response.revision))
     }
-    for delivery in history.watches.flatMap(\.runs).flatMap(\.deliveries) {
+    for delivery in history.deliveries {
       seen.append((delivery.at, delivery.events.compactMap { $0.kv?.modRevision }.max() ?? 0))
     }
     seen.sort { ($0.at, $0.revision) < ($1.at, $1.revision) }
-    var greatest: Int64 = 0
-    for point in seen where point.revision > greatest {
-      greatest = point.revision
-      points.append((point.at, greatest))
-    }
+    for point in seen where point.revision > points.last?.revision ?? 0 { points.append(point) }
   }
 
   /// The greatest revision known before `instant`.

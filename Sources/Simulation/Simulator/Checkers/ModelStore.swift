@@ -23,26 +23,20 @@ struct ModelStore {
     case .range(let range): response = .range(pending.range(range))
     case .compact, .leaseGrant, .leaseTimeToLive: response = nil
     }
-    commit(pending)
+    if !pending.events.isEmpty {
+      keys = pending.keys
+      revision += 1
+    }
     return (response, pending.events)
   }
 
   /// Deletes all keys of a lease in one revision.
   mutating func endLease(_ id: Int64) -> [Event] {
-    var pending = Transaction(keys: keys, main: revision + 1)
-    pending.endLease(id)
-    commit(pending)
-    return pending.events
+    apply(.leaseRevoke(LeaseRevokeRequest(id: id))).events
   }
 
   /// The IDs of the leases that have keys, in ascending order.
   var leases: [Int64] { Set(keys.values.map(\.lease)).subtracting([0]).sorted() }
-
-  private mutating func commit(_ pending: Transaction) {
-    guard !pending.events.isEmpty else { return }
-    keys = pending.keys
-    revision += 1
-  }
 
   static func isKey(_ key: Bytes, within start: Bytes, _ end: Bytes) -> Bool {
     if end.isEmpty { return key == start }
@@ -54,11 +48,6 @@ struct ModelStore {
     var keys: [Bytes: KeyValue]
     let main: Int64
     var events: [Event] = []
-
-    init(keys: [Bytes: KeyValue], main: Int64) {
-      self.keys = keys
-      self.main = main
-    }
 
     private func sortedKeyValues(_ start: Bytes, _ end: Bytes) -> [KeyValue] {
       keys.values.filter { ModelStore.isKey($0.key, within: start, end) }

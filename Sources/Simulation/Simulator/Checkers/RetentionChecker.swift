@@ -1,15 +1,15 @@
-public import Base
+import Base
 
 /// Checks that history is retained for the retention period, unless a client requests compaction,
 /// and is compacted within a limited time after that.
-public struct RetentionChecker: Sendable {
-  public private(set) var violations: [String] = []
+struct RetentionChecker: Sendable {
+  private(set) var violations: [String] = []
   private let retention: Duration?
   private var requestedRevisions: Set<Int64> = []
   private var compactedRevision: Int64 = 0
 
   /// With a nil retention, only client requests cause compaction.
-  public init(retention: Duration?) {
+  init(retention: Duration?) {
     self.retention = retention
   }
 
@@ -20,13 +20,13 @@ public struct RetentionChecker: Sendable {
     return retention * 2 + retention / 10 + .seconds(2)
   }
 
-  public mutating func recordCompactionRequest(_ revision: Int64) {
+  mutating func recordCompactionRequest(_ revision: Int64) {
     requestedRevisions.insert(revision)
   }
 
   /// Checks that a member may have compacted up to a revision, which is 0 if it has not compacted.
   /// `creationTimes` has the creation time of each revision.
-  public mutating func checkCompaction(
+  mutating func checkCompaction(
     through revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {
     guard revision > compactedRevision else { return }
@@ -39,7 +39,7 @@ public struct RetentionChecker: Sendable {
 
   /// Checks that a member that has compacted up to `revision` retains no history older than
   /// `retentionMax`. The member must have had a leader for `retentionMax`.
-  public mutating func checkRetained(
+  mutating func checkRetained(
     since revision: Int64, at now: Instant, creationTimes: [Instant]
   ) {
     guard retention != nil else { return }

@@ -1,14 +1,14 @@
 import Base
-public import EtcdAPI
+import EtcdAPI
 
 /// Checks etcd's watch guarantees. Watchers receive every event of their keys (reliable), once
 /// (unique), in revision order (ordered), with the events of one revision together (atomic),
 /// without gaps across connections (resumable), and before any progress notification that covers it
 /// (bookmarkable).
-public enum WatchChecker {
+enum WatchChecker {
   /// `events` has the events of each revision. `last` is the revision that every watcher had time
   /// to reach.
-  public static func check(
+  static func check(
     _ watches: [WatchRecord], events: [Int64: [Event]], last: Int64
   ) -> [String] {
     watches.enumerated().flatMap { number, watch in
@@ -20,8 +20,8 @@ public enum WatchChecker {
     }
   }
 
-  /// Returns the first violation in a run of deliveries, or nil. A run that ended with a compaction
-  /// may lack its last events, but must have no gaps.
+  /// Returns the first violation in the deliveries, or nil. `last` is nil if a compaction ended
+  /// them. The last events may then be missing, but there must be no gaps.
   private static func violation(
     in run: WatchRecord.ContiguousDeliveries, of request: WatchCreateRequest,
     events: [Int64: [Event]], last: Int64?
@@ -36,7 +36,7 @@ public enum WatchChecker {
         reached = progress
         continue
       }
-      for event in delivery.events { seen.append(event) }
+      seen += delivery.events
       let revisions = delivery.events.map { $0.kv?.modRevision ?? 0 }
       guard revisions == revisions.sorted(), let first = revisions.first, let end = revisions.last
       else { return "events out of order: \(revisions)" }
@@ -46,7 +46,7 @@ public enum WatchChecker {
       reached = end
     }
     let expectedEvents = modelEvents(from: run.start, through: last ?? reached, request, events)
-    let found = seen.map { normalized($0, request) }
+    let found = seen.map(withoutPreviousValue)
     guard found != expectedEvents else { return nil }
     let mismatchIndex = zip(found, expectedEvents).prefix { $0 == $1 }.count
     let actualText = mismatchIndex < found.count ? "\(found[mismatchIndex])" : "nothing"
@@ -60,20 +60,13 @@ public enum WatchChecker {
     _ events: [Int64: [Event]]
   ) -> [Event] {
     guard start <= last else { return [] }
-    var expectedEvents: [Event] = []
-    for revision in start...last {
-      for event in events[revision] ?? [] {
-        guard let key = event.kv?.key,
-          ModelStore.isKey(key, within: request.key, request.rangeEnd)
-        else { continue }
-        expectedEvents.append(normalized(event, request))
-      }
-    }
-    return expectedEvents
+    return (start...last).flatMap { events[$0] ?? [] }.filter { event in
+      event.kv.map { ModelStore.isKey($0.key, within: request.key, request.rangeEnd) } ?? false
+    }.map(withoutPreviousValue)
   }
 
-  /// Removes the previous value, which is present only on request and may have been compacted.
-  private static func normalized(_ event: Event, _ request: WatchCreateRequest) -> Event {
+  /// Previous values are not compared, because they are sent only on request and may be compacted.
+  private static func withoutPreviousValue(_ event: Event) -> Event {
     var event = event
     event.prevKv = nil
     return event

@@ -27,7 +27,7 @@ public enum HistorySimulation {
     let world = HistorySimulationWorld(
       bytesMax: seed % 4 == 0 ? 4 << 10 : 32 << 10, random: random.fork())
     for _ in 0..<150 {
-      let host = world.hosts[random.randomBelow(world.hosts.count)]
+      let host = random.pick(world.hosts)
       switch random.randomBelow(24) {
       case 0..<9: world.writeObject()
       case 9, 10: world.crash(host)
@@ -38,10 +38,10 @@ public enum HistorySimulation {
         world.store.compact(keeping: Int64(random.randomBelow(3)))
       case 14 where allowsGaps || host !== world.hosts[0]:
         world.crash(host)
-        if random.randomBool(Probability(1, in: 2)) {
+        if random.oneIn(2) {
           host.disk = SimulatedDisk(random: random.fork())
         }
-        if allowsGaps, random.randomBool(Probability(1, in: 3)) { world.corruptFile(of: host) }
+        if allowsGaps, random.oneIn(3) { world.corruptFile(of: host) }
       default: for _ in 0...random.randomBelow(8) { world.step(host) }
       }
     }
@@ -57,9 +57,7 @@ public enum HistorySimulation {
 
   private static func check(
     _ host: HistorySimulationWorld.Host, in world: HistorySimulationWorld, allowsGaps: Bool
-  )
-    -> String?
-  {
+  ) -> String? {
     var expected: [String: JSONValue] = [:]
     var changes = world.changes[...]
     for revision in 1...world.store.revision {

@@ -66,7 +66,7 @@ final class HistorySimulationWorld {
     }
   }
 
-  /// Starts the host's process if it has none, and gives it the events that are waiting.
+  /// Starts the host's recorder if it is not running, and delivers the pending events to it.
   func step(_ host: Host) {
     milliseconds += 200
     if host.recorder == nil {
@@ -97,7 +97,7 @@ final class HistorySimulationWorld {
   }
 
   func crash(_ host: Host) {
-    if random.randomBool(Probability(1, in: 2)) {
+    if random.oneIn(2) {
       host.disk.crash()
     } else {
       host.disk.endProcess()
@@ -112,7 +112,7 @@ final class HistorySimulationWorld {
 
   func corruptFile(of host: Host) {
     guard let names = try? host.disk.list(nil), !names.isEmpty else { return }
-    let file = FilePath(names[random.randomBelow(names.count)])
+    let file = FilePath(random.pick(names))
     guard let size = try? host.disk.size(file), size > 0 else { return }
     try? host.disk.perform([.write(file, offset: random.randomBelow(size), "?"), .sync(file)])
   }

@@ -11,7 +11,7 @@ final class InProcessStore {
   private var watches: [(client: Int, id: StoreWatchID)?] = []
   private var queues: [Int: [StoreEvent]] = [:]
   private var output = WatchOutput()
-  private let instant = Instant(nanoseconds: 0)
+  private let instant = Instant.start
 
   var revision: Int64 { space.revision }
 

@@ -16,7 +16,7 @@ struct ControlPlaneFaultPlan {
   var nodes: [String]
   let leaseSeconds: Int64
   let actionCount: Int
-  /// The longest wait between two user iterations, in milliseconds.
+  /// The maximum random delay between two attempts of the simulated user, in milliseconds.
   let userPause: Int
   var faults: [Fault]
   let pauseBetweenFaults: Int
@@ -41,21 +41,21 @@ struct ControlPlaneFaultPlan {
       [["controller-manager", "scheduler"]],
       [["deployment"], ["replicaset"], ["others"], ["scheduler"]],
     ]
-    groups = splits[random.randomBelow(splits.count)]
-    leaseSeconds = random.randomBool(Probability(1, in: 2)) ? 10 : 4
+    groups = random.pick(splits)
+    leaseSeconds = random.oneIn(2) ? 10 : 4
     actionCount = 4 + random.randomBelow(6)
-    userPause = [200, 800, 2_500][random.randomBelow(3)]
+    userPause = random.pick([200, 800, 2_500])
     let faultKindCount = 1 + random.randomBelow(4)
     // Select these faults more often, because interrupting a leader between the writes of one plan
     // finds the most bugs.
     let kinds = Fault.allCases + [.pauseBehindWrites, .pauseBehindWrites, .killBehindWrites]
-    let chosen = (0..<faultKindCount).map { _ in kinds[random.randomBelow(kinds.count)] }
+    let chosen = (0..<faultKindCount).map { _ in random.pick(kinds) }
     faults = isFaultFree ? [] : chosen
     pauseBetweenFaults = 500 + random.randomBelow(5_000)
-    let killsEveryIncarnation = random.randomBool(Probability(1, in: 6))
+    let killsEveryIncarnation = random.oneIn(6)
     let writeNumber = 2 + random.randomBelow(6)
     killBeforeWrite = killsEveryIncarnation && !isFaultFree ? writeNumber : 0
-    hasExits = random.randomBool(Probability(1, in: 5)) && !isFaultFree
+    hasExits = random.oneIn(5) && !isFaultFree
     faultTime = .seconds(25 + random.randomBelow(20))
     convergenceTimeout = .seconds(240)
   }

@@ -23,8 +23,6 @@ public enum ControlPlaneSimulation {
     /// The number of revisions that updated the usage of several quotas.
     public var sharedCharges = 0
     public var simulatedSeconds = 0
-
-    public init() {}
   }
 
   public struct Report: Equatable, Sendable {
@@ -36,7 +34,7 @@ public enum ControlPlaneSimulation {
   }
 
   public struct Options {
-    /// Runs the same user on the same cluster without faults.
+    /// Whether to run the seed's user actions without injecting faults.
     public var isFaultFree = false
     public var log: ((String) -> Void)?
     private(set) var plantedBug: PlantedBug?
@@ -89,12 +87,12 @@ extension SimulatedControlPlane {
   func run() {
     world.startStore()
     start()
-    let faultsEnd = Instant(nanoseconds: 0) + plan.faultTime
-    world.runUntil(faultsEnd + .milliseconds(1)) { false }
+    let faultsEnd = Instant.start + plan.faultTime
+    world.runUntil(faultsEnd + .milliseconds(1))
     // Without further input, the cluster must converge and stay converged.
     let deadline = faultsEnd + plan.convergenceTimeout
     while world.violations.isEmpty {
-      world.runUntil(world.queue.now + .milliseconds(500)) { false }
+      world.runUntil(world.queue.now + .milliseconds(500))
       guard !user.isDone || !differences.isEmpty else { break }
       guard world.queue.now > deadline else { continue }
       if !user.isDone { world.violations.append("end: the user is stuck at: \(user.waitingFor)") }
@@ -110,11 +108,11 @@ extension SimulatedControlPlane {
     // Wait until the leases of the last killed processes have expired, other replicas have taken
     // over, and delayed watch events have arrived.
     let leasesExpiredAt =
-      Instant(nanoseconds: 0) + plan.faultTime + .seconds(plan.leaseSeconds + 8)
+      Instant.start + plan.faultTime + .seconds(plan.leaseSeconds + 8)
       + .milliseconds(SimulatedClient.holdMillisecondsMax)
     // The scheduler updates a pending pod's reason up to 10 s after the change that caused it.
     let statusUpdateDelay = Duration.seconds(view.pods(onNode: "").isEmpty ? 3 : 13)
-    world.runUntil(max(world.queue.now + statusUpdateDelay, leasesExpiredAt)) { false }
+    world.runUntil(max(world.queue.now + statusUpdateDelay, leasesExpiredAt))
     // A container whose supervisor was killed restarts after an exponential backoff of up to
     // several minutes, which is a legitimate late change.
     var windowsLeft = plan.faults.contains(.supervisorKilled) ? 40 : 1
@@ -129,7 +127,7 @@ extension SimulatedControlPlane {
   /// Runs for a few seconds and returns any differences, writes or reads.
   private func steadyStateViolations() -> [String] {
     let (before, reads) = (observer.revision, counters.reads)
-    world.runUntil(world.queue.now + .seconds(8)) { false }
+    world.runUntil(world.queue.now + .seconds(8))
     guard world.violations.isEmpty else { return [] }
     var problems = differences.map { "rest: \($0)" }
     if observer.revision != before {

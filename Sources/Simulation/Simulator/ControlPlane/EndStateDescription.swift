@@ -49,9 +49,7 @@ enum EndStateDescription {
       let names = ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"]
       lines.append(summaryLine(ofRoot: deployment, counting: names))
     }
-    for set in view.objects(.replicaSet) {
-      if let line = summaryLine(ofSet: set, view) { lines.append(line) }
-    }
+    lines += view.objects(.replicaSet).compactMap { summaryLine(ofSet: $0, view) }
     for quota in view.objects(.resourceQuota) {
       let used = quota.json["status"]?["used"]?["pods"]?.string ?? "?"
       lines.append("ResourceQuota \(qualifiedName(quota)) pods=\(used)" + deletionSuffix(quota))
@@ -101,7 +99,8 @@ enum EndStateDescription {
       + (pod.pod?.isReady == true ? " ready" : "") + deletionSuffix(pod)
   }
 
-  /// Lists the node records and containers that belong to no pod. No scenario may end with any.
+  /// Lists the per-node pod keys and the containers that belong to no pod bound to that node. No
+  /// scenario may end with any.
   static func orphanedResources(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
     var lines: [String] = []
     for entry in view.objects(in: .nodes) {
@@ -116,8 +115,7 @@ enum EndStateDescription {
         }
       case .actualNode, .heartbeat, .grant, .object, .candidate, .policy, .balancer, .allocation,
         .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
-        .desiredVolume, .actualVolume, .record,
-        .drain:
+        .desiredVolume, .actualVolume, .record, .drain:
         break
       }
     }

@@ -22,9 +22,14 @@ struct ObservedRevision {
   let authors: [TxnTracker.Entry]
 
   var isWrittenByUser: Bool { !authors.isEmpty && authors.allSatisfy { $0.writer == .user } }
-}
 
-extension ObservedRevision {
+  /// Returns the previous state of the pod that this revision deletes, if the revision also creates
+  /// an Event with this reason.
+  func deletedPod(withEvent reason: String) -> StoredObject? {
+    guard changes.contains(where: { $0.createdEvent?.reason == reason }) else { return nil }
+    return changes.first { $0.kind == .pod && $0.isDeletion }?.old
+  }
+
   var logLine: String {
     let descriptions = changes.map { change in
       let key = change.key.bytes.text

@@ -67,7 +67,7 @@ struct ScriptedScenario: ClusterScenario {
     case .createNamespace(let name): return .create(ObjectKey(.namespace, name: name))
     case .createQuota(let name):
       // The limit is never reached. Other tests cover enforcement.
-      let key = ObjectKey(.resourceQuota, namespace: "default", name: name)
+      let key = ObjectKey.inDefault(.resourceQuota, name)
       return .create(key, ["spec": ["hard": ["pods": "1000"]]])
     case .deleteNamespace(let name): return .delete(ObjectKey(.namespace, name: name))
     case .rest: return UserAction("rest") { $0.attempt > 8 ? .done : .wait }
@@ -107,10 +107,10 @@ struct ScriptedScenario: ClusterScenario {
     return Step([.update(from: old, to: object.json)])
   }
 
-  // MARK: - Identities
+  // MARK: - Pods with fixed names
 
   private static func namedPodKey(_ name: String) -> ObjectKey {
-    ObjectKey(.pod, namespace: "default", name: name)
+    .inDefault(.pod, name)
   }
 
   private static func recreateStep(_ name: String, in view: ClusterView) -> Step? {

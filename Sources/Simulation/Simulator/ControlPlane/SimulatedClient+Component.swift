@@ -5,8 +5,8 @@ import StoreClientCore
 extension SimulatedClient {
   /// Creates a client for a component, which talks to the store through effects and events.
   ///
-  /// With `host`, it uses only that member and no stream lags. With nil, it uses any available
-  /// member.
+  /// If `host` is given, the client uses only that host's member, and its watches are never
+  /// delayed. Otherwise it uses any available member.
   convenience init(
     world: SimulationWorld, host: Int? = nil, random: PRNG, deliver: @escaping (StoreEvent) -> Void
   ) {

@@ -5,13 +5,13 @@ extension SimulatedControlPlane {
   func injectFault() {
     guard !isFaultFree, !plan.faults.isEmpty else { return }
     counters.faults += 1
-    inject(plan.faults[world.random.randomBelow(plan.faults.count)])
+    inject(world.random.pick(plan.faults))
     schedule(.fault, after: .milliseconds(world.random.randomBelow(2 * plan.pauseBetweenFaults)))
   }
 
   private func inject(_ fault: ControlPlaneFaultPlan.Fault) {
-    let process = processes[world.random.randomBelow(processes.count)]
-    let node = nodes[world.random.randomBelow(nodes.count)]
+    let process = world.random.pick(processes)
+    let node = world.random.pick(nodes)
     logEvent("fault", "\(fault)", [["process", "\(process.number)"], ["node", node.name]])
     switch fault {
     case .killProcess: process.kill(in: self)
@@ -56,7 +56,7 @@ extension SimulatedControlPlane {
 
   /// Ends the faults: starts stopped processes and resumes paused ones.
   func endFaults() {
-    stopFaults()
+    isFaultFree = true
     world.endFaults()
     for process in processes {
       process.writesBeforeKill = nil

@@ -6,9 +6,8 @@ import ReconcilerKit
 import ReconcilerRuntimeCore
 import Reconcilers
 
-/// A simulated control plane on the world's store: processes with real components and reconcilers,
-/// hollow nodes with the real agent, a user, and an observer that passes every revision to the
-/// checkers.
+/// A control plane on the store of a `SimulationWorld`: processes with real reconcilers, hollow
+/// nodes with the real agent, a user, and an observer that passes every revision to the checkers.
 final class SimulatedControlPlane {
   enum ScheduledEvent {
     case start(process: Int)
@@ -28,7 +27,7 @@ final class SimulatedControlPlane {
   private(set) var processes: [SimulatedProcess] = []
   private(set) var nodes: [SimulatedNode] = []
   private let scenario: any ClusterScenario
-  /// The milestones that no revision has reached yet.
+  /// The required events that have not occurred yet.
   private var milestones: [RequiredEvent]
   let user: SimulatedUser
   var observer = StoreHistoryObserver()
@@ -42,7 +41,7 @@ final class SimulatedControlPlane {
     ObjectInvariantChecker(), LeadershipChecker(),
   ]
   private var identities = PodNameUniquenessChecker()
-  private(set) var isFaultFree = false
+  var isFaultFree = false
   private let log: ((String) -> Void)?
 
   init(
@@ -66,8 +65,7 @@ final class SimulatedControlPlane {
     }
     for (number, name) in plan.nodes.enumerated() {
       nodes.append(
-        SimulatedNode(
-          number: number, name: name, hasExits: plan.hasExits, random: &random))
+        SimulatedNode(number: number, name: name, hasExits: plan.hasExits, random: &random))
     }
   }
 
@@ -235,5 +233,4 @@ final class SimulatedControlPlane {
       + milestones.map { "it never happened that \($0.name)" }
   }
 
-  func stopFaults() { isFaultFree = true }
 }

@@ -17,34 +17,25 @@ final class SimulatedNode {
   private var inbox: [HollowNode.Event] = []
   private var client: SimulatedClient?
   private var pendingTxns: [StoreCallID: Int] = [:]
-  private let wallOffset: Int64
-  private let clockOffset: Duration
+  private let clock: SimulatedClock
 
   init(number: Int, name: String, hasExits: Bool, random: inout PRNG) {
     self.number = number
     self.name = name
     var configuration = HollowNode.Configuration(node: name, seed: random.next())
-    configuration.runtime.startMillisecondsMax = [0, 20, 800][random.randomBelow(3)]
-    configuration.runtime.stopMillisecondsMax = [0, 20, 3_000][random.randomBelow(3)]
+    configuration.runtime.startMillisecondsMax = random.pick([0, 20, 800])
+    configuration.runtime.stopMillisecondsMax = random.pick([0, 20, 3_000])
     configuration.runtime.exits = hasExits ? Probability(1, in: 6) : .never
     configuration.runtime.runMillisecondsMax = 20_000
     node = HollowNode(configuration)
-    wallOffset = Int64(random.randomBelow(500))
-    clockOffset = .milliseconds(random.randomBelow(1_000_000))
-  }
-
-  private func currentTime(_ cluster: SimulatedControlPlane) -> ClockReading {
-    let now = cluster.world.queue.now
-    return ClockReading(
-      instant: now + clockOffset,
-      wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
+    clock = SimulatedClock(random: &random)
   }
 
   var isAgentRunning: Bool { node.isAgentRunning }
 
   /// Returns the node's usage, or nil while the agent cannot respond.
   func usage(in cluster: SimulatedControlPlane) -> NodeUsage? {
-    isAgentRunning && !isPaused ? node.usage(at: currentTime(cluster).wall) : nil
+    isAgentRunning && !isPaused ? node.usage(at: clock.read(in: cluster).wall) : nil
   }
 
   /// The sizes of the local volumes in bytes, by their names.
@@ -79,7 +70,7 @@ final class SimulatedNode {
     deliver(.start, in: cluster)
   }
 
-  /// The containers keep running.
+  /// Kills the agent's process. The containers keep running.
   func killAgent(in cluster: SimulatedControlPlane) {
     guard node.isAgentRunning else { return }
     node.killAgent()
@@ -124,8 +115,7 @@ final class SimulatedNode {
     guard isPaused else { return }
     isPaused = false
     let incarnation = incarnation
-    let events = inbox
-    inbox = []
+    let events = exchange(&inbox, with: [])
     for event in events where self.incarnation == incarnation { deliver(event, in: cluster) }
     guard self.incarnation == incarnation else { return }
     // Resume the client last, so that its earlier events are delivered first.
@@ -135,9 +125,9 @@ final class SimulatedNode {
   func killSupervisor(in cluster: SimulatedControlPlane) {
     let uids = node.podUIDs.filter { node.runtime.isSupervised($0) }
     guard !uids.isEmpty, !isPaused else { return }
-    let uid = uids[cluster.world.random.randomBelow(uids.count)]
+    let uid = cluster.world.random.pick(uids)
     var effects: [HollowNode.Effect] = []
-    node.killSupervisor(of: uid, at: currentTime(cluster), into: &effects)
+    node.killSupervisor(of: uid, at: clock.read(in: cluster), into: &effects)
     perform(effects, in: cluster)
   }
 
@@ -146,21 +136,18 @@ final class SimulatedNode {
 
   func breakConnection() { client?.breakConnections() }
 
-  /// Ticks also drive the containers, so they continue while the agent is down.
+  /// Delivers a tick even while the agent is down, because ticks also advance the containers.
   func tick(in cluster: SimulatedControlPlane) {
     guard isPowered else { return }
     deliver(.tick, in: cluster)
   }
 
-  // MARK: - Steps
+  // MARK: - Events and effects
 
   private func deliver(_ event: HollowNode.Event, in cluster: SimulatedControlPlane) {
-    if isPaused {
-      inbox.append(event)
-      return
-    }
+    if isPaused { return inbox.append(event) }
     var effects: [HollowNode.Effect] = []
-    node.step([event], at: currentTime(cluster), into: &effects)
+    node.step([event], at: clock.read(in: cluster), into: &effects)
     perform(effects, in: cluster)
     reportRunningPods(in: cluster)
   }
@@ -175,14 +162,9 @@ final class SimulatedNode {
         }
         if case .call(_, .range) = effect { cluster.counters.reads += 1 }
         client?.perform(effect)
-      case .wake(let instant):
-        cluster.schedule(
-          .nodeTick(number), at: Instant(nanoseconds: instant.nanoseconds - clockOffset.nanoseconds)
-        )
-      case .log(let logEvent):
-        cluster.logEvent(name, logEvent.text, logEvent.fields)
-      case .recordEvent, .stopped:
-        break
+      case .wake(let instant): cluster.schedule(.nodeTick(number), at: clock.trueTime(of: instant))
+      case .log(let logEvent): cluster.logEvent(name, logEvent.text, logEvent.fields)
+      case .recordEvent, .stopped: break
       }
     }
   }

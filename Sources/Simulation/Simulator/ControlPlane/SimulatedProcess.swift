@@ -27,26 +27,16 @@ final class SimulatedProcess {
   /// sent. Writes to candidate keys do not count.
   var writesBeforeKill: Int?
   var writesBeforePause: Int?
-  /// Each machine's wall clock has its own offset.
-  private let wallOffset: Int64
-  private let clockOffset: Duration
+  private let clock: SimulatedClock
 
   init(number: Int, identity: String, reconcilers: [any Reconciler], random: inout PRNG) {
     self.number = number
     self.identity = identity
     self.reconcilers = reconcilers
-    wallOffset = Int64(random.randomBelow(500))
-    clockOffset = .milliseconds(random.randomBelow(1_000_000))
+    clock = SimulatedClock(random: &random)
   }
 
   var isRunning: Bool { component != nil }
-
-  private func currentTime(_ cluster: SimulatedControlPlane) -> ClockReading {
-    let now = cluster.world.queue.now
-    return ClockReading(
-      instant: now + clockOffset,
-      wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
-  }
 
   // MARK: - Lifecycle
 
@@ -106,18 +96,15 @@ final class SimulatedProcess {
     let incarnation = incarnation
     // First perform the effects from before the pause, then deliver the queued input, starting with
     // the events that the client had already passed on.
-    let effects = pendingEffects
-    pendingEffects = []
-    perform(effects[...], in: cluster)
-    let events = inbox
-    inbox = []
+    perform(exchange(&pendingEffects, with: [])[...], in: cluster)
+    let events = exchange(&inbox, with: [])
     for event in events where self.incarnation == incarnation { deliver(event, in: cluster) }
     guard self.incarnation == incarnation, !isPaused else { return }
     client?.resume()
     if self.incarnation == incarnation { deliver(.tick, in: cluster) }
   }
 
-  /// Stops the process as SIGTERM does: it withdraws its candidates and exits.
+  /// Stops the process as SIGTERM does: it leaves its leader elections and exits.
   func stopGracefully(in cluster: SimulatedControlPlane) {
     deliver(.stop, in: cluster)
   }
@@ -134,16 +121,13 @@ final class SimulatedProcess {
     if self.incarnation == incarnation { deliver(.usage(ticket, outcome), in: cluster) }
   }
 
-  // MARK: - Steps
+  // MARK: - Events and effects
 
   private func deliver(_ event: ControlComponent.Event, in cluster: SimulatedControlPlane) {
     guard component != nil else { return }
-    if isPaused {
-      inbox.append(event)
-      return
-    }
+    if isPaused { return inbox.append(event) }
     var effects: [ControlComponent.Effect] = []
-    component?.step([event], at: currentTime(cluster), into: &effects)
+    component?.step([event], at: clock.read(in: cluster), into: &effects)
     perform(effects[...], in: cluster)
   }
 
@@ -153,7 +137,7 @@ final class SimulatedProcess {
     let incarnation = incarnation
     for (position, effect) in zip(effects.indices, effects) {
       if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection,
-        !isAllowedToWrite(in: cluster)
+        !countWrite(in: cluster)
       {
         if isPaused { pendingEffects += effects[position...] }
         return
@@ -167,8 +151,9 @@ final class SimulatedProcess {
     }
   }
 
-  /// Returns false if the process was killed or paused instead.
-  private func isAllowedToWrite(in cluster: SimulatedControlPlane) -> Bool {
+  /// Counts down to a planned kill or pause. Returns false if the write must not be sent, because
+  /// the process is now dead or paused.
+  private func countWrite(in cluster: SimulatedControlPlane) -> Bool {
     guard !isPaused else { return false }
     if let remaining = writesBeforeKill {
       writesBeforeKill = remaining - 1
@@ -178,9 +163,8 @@ final class SimulatedProcess {
       }
     }
     if let remaining = writesBeforePause {
-      writesBeforePause = remaining - 1
+      writesBeforePause = remaining > 0 ? remaining - 1 : nil
       if remaining <= 0 {
-        writesBeforePause = nil
         cluster.pauseProcess(number)
         return false
       }
@@ -208,10 +192,8 @@ final class SimulatedProcess {
         after: .milliseconds(cluster.world.random.randomBelow(1_000)))
     case .wake(let instant):
       cluster.schedule(
-        .tick(process: number, incarnation: incarnation),
-        at: Instant(nanoseconds: instant.nanoseconds - clockOffset.nanoseconds))
-    case .note(let logEvent):
-      cluster.logEvent(identity, logEvent.text, logEvent.fields)
+        .tick(process: number, incarnation: incarnation), at: clock.trueTime(of: instant))
+    case .note(let logEvent): cluster.logEvent(identity, logEvent.text, logEvent.fields)
     case .stopped:
       endProcess()
       cluster.scheduleProcessStart(of: number)

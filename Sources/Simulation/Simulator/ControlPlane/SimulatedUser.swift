@@ -17,13 +17,13 @@ final class SimulatedUser {
   private var client: SimulatedClient?
   private var nextCall: UInt64 = 1
   private var pending: (id: StoreCallID, entry: Int, isAction: Bool)?
-  /// The user waits until the view has reached this revision.
+  /// The revision of the user's last write, which must be observed before the next action.
   private var requiredRevision: Int64 = 0
   /// The user waits after an unknown outcome, because the write may still be applied and could
   /// recreate an object that was deleted since.
-  private var pausedUntil = Instant(nanoseconds: 0)
+  private var pausedUntil = Instant.start
   private var attempts = 0
-  private var actionStartedAt = Instant(nanoseconds: 0)
+  private var actionStartedAt = Instant.start
   /// The registry's last rejection of the current action.
   private var rejection: Rejection?
 
@@ -66,14 +66,12 @@ final class SimulatedUser {
     guard let action = remaining.first else { return }
     attempts += 1
     switch withActionContext(action.decide, in: cluster) {
-    case .done:
-      finishAction(in: cluster)
+    case .done: finishAction(in: cluster)
     case .wait:
       // Skip an optional action that cannot be performed, such as deleting a pod that never
       // appears.
       if attempts > 12, action.isOptional { finishAction(in: cluster) }
-    case .write(let step):
-      send(step, isAction: true, in: cluster)
+    case .write(let step): send(step, isAction: true, in: cluster)
     }
   }
 
@@ -138,12 +136,4 @@ final class SimulatedUser {
       return
     }
   }
-}
-
-extension Instant {
-  var milliseconds: Int64 { nanoseconds / 1_000_000 }
-
-  /// The true wall-clock time. A run starts on 2026-01-01 at 00:00 UTC, and the clock of each
-  /// process and node is up to half a second ahead.
-  var wall: WallTime { WallTime(milliseconds: 1_767_225_600_000 + milliseconds) }
 }

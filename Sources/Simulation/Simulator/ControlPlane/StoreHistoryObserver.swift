@@ -15,8 +15,8 @@ struct StoreHistoryObserver {
   static let watch = WatchCreateRequest(
     key: Bytes([0]), rangeEnd: KeyRanges.unbounded, startRevision: 1)
 
-  /// Applies the events and calls `onRevision` for each revision, in order, with the resulting
-  /// view. `times` has the time at which each revision was first applied.
+  /// Applies the events and calls `onRevision` after each revision, in order. `times` has the time
+  /// at which each revision was first applied.
   mutating func process(
     _ events: [Event], times: [Instant], txnTracker: inout TxnTracker,
     onRevision: (ObservedRevision) -> Void

@@ -73,12 +73,11 @@ struct TxnTracker {
   }
 
   private static func writeSetHash(of operations: [RequestOp]) -> UInt64 {
-    var writes: [(Bytes, Bytes?)] = []
-    for operation in operations {
+    let writes = operations.compactMap { operation -> (key: Bytes, value: Bytes?)? in
       switch operation.request {
-      case .put(let put): writes.append((put.key, put.value))
-      case .deleteRange(let delete): writes.append((delete.key, nil))
-      case .range, .txn, nil: break
+      case .put(let put): (put.key, put.value)
+      case .deleteRange(let delete): (delete.key, nil)
+      case .range, .txn, nil: nil
       }
     }
     return writeSetHash(writes)

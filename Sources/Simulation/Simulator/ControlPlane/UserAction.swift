@@ -14,7 +14,7 @@ struct UserAction {
   var isOptional = false
   /// Whether the action continues after a write, until it returns `done`.
   var isRepeated = false
-  /// Runs first in every iteration after this action is done.
+  /// An action that runs at the start of every iteration once this one is done.
   var recurringAction: RecurringAction?
 
   typealias RecurringAction = (inout Context) -> Step?
@@ -59,7 +59,7 @@ extension UserAction {
     }
   }
 
-  /// Changes an object, once it exists.
+  /// Returns an action that waits until the object exists and then updates it.
   static func edit<View: ObjectView>(
     _ key: ObjectKey, as _: View.Type, change: @escaping (inout View) -> Void
   ) -> UserAction {
@@ -109,6 +109,6 @@ extension UserAction {
 extension UserAction.Context {
   mutating func randomPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
     let pods = view.objects(.pod).filter { !$0.meta.isBeingDeleted && matches($0) }
-    return pods.isEmpty ? nil : pods[random.randomBelow(pods.count)]
+    return pods.isEmpty ? nil : random.pick(pods)
   }
 }

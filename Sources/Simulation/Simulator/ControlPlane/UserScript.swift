@@ -96,12 +96,12 @@ struct UserScript {
     case 55..<63:
       actions.append(
         .deletePod(
-          of: workloads[position], graceSeconds: random.randomBool(Probability(1, in: 3)) ? 0 : nil)
+          of: workloads[position], graceSeconds: random.oneIn(3) ? 0 : nil)
       )
     case 63..<71 where scope.hasGarbageCollection: replaceWorkload(position, &random)
     case 71..<78:
       actions += [.addFinalizer(workloads[position], isPod: true)]
-      if random.randomBool(Probability(1, in: 2)) { actions += [.rest, .removeFinalizers] }
+      if random.oneIn(2) { actions += [.rest, .removeFinalizers] }
     case 78..<87: createOrDeleteNamedPod(&random)
     case 87..<92 where scope.hasNamespaces: createOrDeleteNamespace(&random)
     case 92..<95 where workloads.count < 2:
@@ -120,8 +120,8 @@ struct UserScript {
   private mutating func replaceWorkload(_ position: Int, _ random: inout PRNG) {
     let old = workloads.remove(at: position)
     let propagation: DeleteOptions.Propagation =
-      [.background, .foreground, .orphan][random.randomBelow(3)]
-    let hasFinalizer = random.randomBool(Probability(1, in: 3))
+      random.pick([.background, .foreground, .orphan])
+    let hasFinalizer = random.oneIn(3)
     if hasFinalizer { actions.append(.addFinalizer(old, isPod: false)) }
     actions.append(.delete(old, propagation))
     if hasFinalizer { actions += [.rest, .removeFinalizers] }

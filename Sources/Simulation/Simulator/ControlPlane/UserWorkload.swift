@@ -18,12 +18,6 @@ struct UserWorkload: Hashable {
     case recreate
   }
 
-  init(kind: Kind, namespace: String, name: String) {
-    self.kind = kind
-    self.namespace = namespace
-    self.name = name
-  }
-
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 
   var json: JSONObject {
@@ -41,7 +35,7 @@ struct UserWorkload: Hashable {
     spec.template.metadata.labels["app"] = name
     spec.template.spec = Self.podSpec(image: "app:v\(version)")
     guard kind == .deployment else { return spec }
-    // `applyDesiredFields` needs the member even if it is false.
+    // `applyDesiredFields` copies only the fields that are present, so false must be explicit.
     spec.json["paused"] = .bool(isPaused)
     spec.revisionHistoryLimit = 2
     switch strategy {
@@ -84,6 +78,13 @@ struct UserWorkload: Hashable {
       ],
     ]
     return CoreV1.PodSpec(value: spec)
+  }
+}
+
+extension ObjectKey {
+  /// Returns the key of an object in the `default` namespace.
+  static func inDefault(_ kind: Kind, _ name: String) -> ObjectKey {
+    ObjectKey(kind, namespace: "default", name: name)
   }
 }
 

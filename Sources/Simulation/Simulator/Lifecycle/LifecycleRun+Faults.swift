@@ -15,7 +15,7 @@ extension LifecycleRun {
       cluster.hosts[host].side = 1 - cluster.hosts[host].side
       log?("\(cluster.hosts[host].name) is on side \(cluster.hosts[host].side)")
     case 5:
-      let days = randomElement([-4000, -400, -1, 0, 0, 0, 1, 100, 400, 1200, 4000] as [Int64]) ?? 0
+      let days: Int64 = random.pick([-4000, -400, -1, 0, 0, 0, 1, 100, 400, 1200, 4000])
       cluster.hosts[host].clockOffsetMilliseconds = days * 86_400_000
       log?("the clock of \(cluster.hosts[host].name) is off by \(days) days")
     default: if let actor = randomElement(actors.filter { $0.host == host }) { kill(actor) }

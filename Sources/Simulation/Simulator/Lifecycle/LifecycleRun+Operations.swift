@@ -10,16 +10,16 @@ enum LifecycleOperation: CaseIterable {
 extension LifecycleRun {
   mutating func startCluster() {
     cluster.certificateSettings.leafValidity =
-      .seconds(86_400) * (randomElement([90, 365, 365, 730]) ?? 365)
+      .seconds(86_400) * random.pick([90, 365, 365, 730])
     cluster.certificateSettings.caValidity =
       cluster.certificateSettings.leafValidity * (4 + random.randomBelow(3))
-    cluster.hasSingleCA = random.randomBool(Probability(1, in: 5))
-    cluster.hasAPIAddress = random.randomBool(Probability(1, in: 2))
+    cluster.hasSingleCA = random.oneIn(5)
+    cluster.hasAPIAddress = random.oneIn(2)
     let host = addHost()
     (expected, tasks) = ([host], [.initialize(host)])
   }
 
-  /// Does nothing if the operation is impossible in this cluster.
+  /// Sets the operator's tasks for an operation, unless it is impossible in this cluster.
   mutating func start(_ operation: LifecycleOperation) {
     guard let control = randomElement(expectedHosts(with: .controlPlane)) else { return }
     let other = randomElement(expected.filter { $0 != control })
@@ -31,7 +31,7 @@ extension LifecycleRun {
       let choices: [HostRoles] = [.all, .all, .all, .node, .node, .store, .controlPlane]
       let host = addHost()
       expected.append(host)
-      tasks = [.join(host, through: control, roles: randomElement(choices) ?? .all, replacing: nil)]
+      tasks = [.join(host, through: control, roles: random.pick(choices), replacing: nil)]
     case .leave:
       guard let other, !hasStoreRole(other) || expectedHosts(with: .store).count > 1 else { return }
       expected.removeAll { $0 == other }
@@ -66,19 +66,19 @@ extension LifecycleRun {
     for host in expected { cluster.hosts[host].installedVersion = version }
     let servers = expected.filter { cluster.hosts[$0].roles.isServer }
     tasks = (servers + expected.filter { !servers.contains($0) }).map { .upgrade($0) }
-    if let host = randomElement(expected), random.randomBool(Probability(1, in: 2)) {
+    if let host = randomElement(expected), random.oneIn(2) {
       tasks += [.rollBack(host), .upgrade(host)]
     }
   }
 
-  /// All clocks jump ahead, as after a long power failure. The manual says that a cluster does not
-  /// recover if its CAs expire meanwhile.
+  /// Advances all clocks, as after a long power failure. The jump ends before the CAs expire,
+  /// because the manual says that a cluster does not recover from that.
   private mutating func jumpClocksForward() {
     let day: Int64 = 86_400_000
     guard let end = cluster.hosts[expected[0]].files.caBundle?.signer.lifetime.end else { return }
     let time = cluster.now.milliseconds + day * Int64(30 + random.randomBelow(1500))
     cluster.now = max(cluster.now, WallTime(milliseconds: min(time, end.milliseconds - 30 * day)))
-    guard random.randomBool(Probability(1, in: 2)) else { return }
+    guard random.oneIn(2) else { return }
     for host in expected { powerOff(host) }
   }
 
@@ -146,7 +146,7 @@ extension LifecycleRun {
   }
 
   mutating func randomElement<Choice>(_ choices: [Choice]) -> Choice? {
-    choices.isEmpty ? nil : choices[random.randomBelow(choices.count)]
+    choices.isEmpty ? nil : random.pick(choices)
   }
 
   private func hasStoreRole(_ host: Int) -> Bool { cluster.hosts[host].roles.contains(.store) }

@@ -21,7 +21,7 @@ struct LifecycleRun {
   private var queues: [Actor: [ModelEffect]] = [:]
   private(set) var lastError: (any Error)?
 
-  /// A sequence of effects on one host.
+  /// A command or background job that performs effects on one host, concurrently with the others.
   enum Actor: Hashable {
     /// The command for the operator's current task, on this host.
     case command(Int)
@@ -51,15 +51,15 @@ struct LifecycleRun {
     return actors + (command.map { [$0] } ?? [])
   }
 
-  /// The operator's command, if it can run. It waits for the lock that a boot holds.
+  /// The operator's current command, or nil if its host is powered off or still booting.
   var command: Actor? {
     guard let task = tasks.first, queues[.boot(task.host)] == nil else { return nil }
     if case .powerOn = task { return .command(task.host) }
     return cluster.hosts[task.host].isPowered ? .command(task.host) : nil
   }
 
-  /// Runs the actor until it has changed something, and returns that effect. Returns nil if it has
-  /// finished or failed first.
+  /// Performs the actor's effects until one changes the cluster, and returns that effect. Returns
+  /// nil if the actor finishes or fails first.
   mutating func runUntilNextChange(_ actor: Actor) -> ModelEffect? {
     var queue = queues.removeValue(forKey: actor) ?? firstEffects(of: actor)
     while let effect = queue.popLast() {
@@ -125,7 +125,8 @@ struct LifecycleRun {
     return false
   }
 
-  /// A task that fails is retried once, with the command that its error recommends, if any.
+  /// Runs each repair task. A failed one is retried once, or replaced by the command that its error
+  /// recommends.
   mutating func attemptRepairs(_ repairs: [LifecycleTask]) {
     let waiting = tasks
     for repair in repairs {

@@ -1,8 +1,8 @@
 import Base
 import ClusterCore
 
-/// A cluster from `init` through a seeded sequence of joins, removals, CA rotations, upgrades and
-/// restores, with power failures, partitions and clock jumps.
+/// Simulates a cluster from `keelson init` through a seeded sequence of joins, removals, CA
+/// rotations, upgrades and restores, with power failures, partitions and clock jumps.
 ///
 /// In one operation of each seed, the run is copied after every effect. One copy continues with a
 /// kill of the acting process, and another with a power failure of its host.
@@ -15,7 +15,7 @@ public enum LifecycleSimulation {
     public var operations = 0
     public var effects = 0
     public var faults = 0
-    /// The number of copies that continued with a crash.
+    /// The number of crashes that were tried, each on a copy of the simulation's state.
     public var crashes = 0
   }
 
@@ -57,7 +57,7 @@ public enum LifecycleSimulation {
     let early: [LifecycleOperation] = [.join, .join, .join, .backUp]
     while true {
       let choices = index < 5 ? early : LifecycleOperation.allCases + [.join, .join, .rotate]
-      let operation = run.randomElement(choices) ?? .join
+      let operation = run.random.pick(choices)
       run.start(operation)
       if !run.tasks.isEmpty || operation == .wait { return "\(operation)" }
     }
@@ -66,7 +66,7 @@ public enum LifecycleSimulation {
   private static func runOperation(
     _ run: inout LifecycleRun, crashesEverywhere: Bool, _ report: inout Report
   ) -> String? {
-    let faultRate = run.randomElement([0, 1, 3, 10] as [UInt64]) ?? 0
+    let faultRate: UInt64 = run.random.pick([0, 1, 3, 10])
     var remaining = decisionCount
     while remaining > 0 {
       // The host agents are scheduled less often after the operator has finished.
@@ -75,10 +75,10 @@ public enum LifecycleSimulation {
         run.injectFault()
         report.faults += 1
       }
-      if run.random.randomBool(Probability(1, in: 10)), let host = run.randomElement(run.expected) {
+      if run.random.oneIn(10), let host = run.randomElement(run.expected) {
         run.writeUserValue(through: host)
       }
-      let command = run.random.randomBool(Probability(1, in: 4)) ? run.command : nil
+      let command = run.random.oneIn(4) ? run.command : nil
       guard let actor = command ?? run.randomElement(run.actors),
         let effect = run.runUntilNextChange(actor)
       else {
@@ -102,9 +102,7 @@ public enum LifecycleSimulation {
   /// Continues a copy of the run with a crash. Only a copy that fails is logged.
   private static func violationAfterCrash(
     _ run: LifecycleRun, _ actor: LifecycleRun.Actor, losesPower: Bool
-  )
-    -> String?
-  {
+  ) -> String? {
     func finishCopyOfRun(isLogged: Bool) -> String? {
       var copy = run
       if !isLogged { copy.log = nil }

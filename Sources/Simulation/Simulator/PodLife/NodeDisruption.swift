@@ -1,7 +1,7 @@
 import Base
 import NodeAgentCore
 
-/// A node condition that terminates the script's pod before the user deletes it.
+/// A node condition that terminates the simulated pod before the user deletes it.
 enum NodeDisruption: CaseIterable {
   case hardPressure
   case softPressure

@@ -13,8 +13,11 @@ struct PodLifecycleChecker {
   var mayLoseExits = false
 
   private var uid: String { PodScript.uid }
+  private var mayEnd: Bool {
+    script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
+  }
 
-  /// Checks what must hold at every moment.
+  /// Checks the invariants that must hold after every event.
   func check(_ node: HollowNode, editCounts: PodScript.EditCounts) -> String? {
     if let duplicate = node.runtime.duplicateStarts.first {
       return "attempt \(duplicate.attempt) of \(duplicate.container) began twice"
@@ -48,11 +51,8 @@ struct PodLifecycleChecker {
   /// Compares a converged pod with the user's edits.
   func convergenceViolation(
     _ node: HollowNode, status: CoreV1.PodStatus?, from editCounts: PodScript.EditCounts
-  )
-    -> String?
-  {
+  ) -> String? {
     guard let status else { return "nothing is reported" }
-    let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
     if mayEnd, Self.isTerminal(status) { return checkTerminated(node, status: status) }
     guard status.phase == "Running" else { return "the status is \(status.value.text())" }
     let running = node.runtime.running.map(\.container)
@@ -86,7 +86,7 @@ struct PodLifecycleChecker {
     return checkNoLeaks(node)
   }
 
-  /// Checks that a disrupted node performs its termination steps in order. Runs after every step.
+  /// Checks after every event that a disrupted node terminates the pod in the right order.
   func checkDisruptionOrder(
     _ node: HollowNode, status: CoreV1.PodStatus?, editCounts: PodScript.EditCounts
   ) -> String? {
@@ -119,7 +119,6 @@ struct PodLifecycleChecker {
   ) -> String? {
     if let problem = checkTerminated(node, status: status) { return problem }
     if disruption == .shutdown, node.shutdownProgress != .reported { return "the shutdown goes on" }
-    let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
     guard let status, !status.reason.isEmpty else { return mayEnd ? nil : "the end has no reason" }
     let isMarked =
       Self.isConditionTrue("DisruptionTarget", status) || status.containerStatuses.isEmpty

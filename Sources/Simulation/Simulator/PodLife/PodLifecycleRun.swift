@@ -3,7 +3,7 @@ import JSON
 import NodeAgentCore
 import Objects
 
-/// One lifecycle of a script's pod on a hollow node, with at most one crash.
+/// Simulates the pod of a `PodScript` from creation to deletion, with at most one crash.
 struct PodLifecycleRun {
   /// A crash that occurs immediately after the effect with this number.
   enum Crash: Equatable {
@@ -26,9 +26,9 @@ struct PodLifecycleRun {
   private var node: HollowNode
   private var store = NodeModelStore()
   private var editCounts = PodScript.EditCounts()
-  private var now = Instant(nanoseconds: 0)
+  private var now = Instant.start
   private var tickAt: Instant?
-  private var startAt: Instant? = Instant(nanoseconds: 0)
+  private var startAt: Instant? = Instant.start
   private var violation: String?
 
   /// The time limit for each wait. It is longer than any backoff that a script can cause.
@@ -41,23 +41,20 @@ struct PodLifecycleRun {
     var random = PRNG(seed: seed ^ 0x90D_11FE)
     self.crash = crash
     script = PodScript(random: &random)
-    downtime = .milliseconds(1 + random.randomBelow([10, 3_000][random.randomBelow(2)]))
+    downtime = .milliseconds(1 + random.randomBelow(random.pick([10, 3_000])))
     var configuration = HollowNode.Configuration(node: keys.node, seed: random.next())
     configuration.agent.isHollow = false
-    configuration.host.delayMillisecondsMax = [0, 30, 30][random.randomBelow(3)]
+    configuration.host.delayMillisecondsMax = random.pick([0, 30, 30])
     configuration.host.failures =
-      random.randomBool(Probability(1, in: 3)) ? Probability(1, in: 6) : .never
+      random.oneIn(3) ? Probability(1, in: 6) : .never
     configuration.runtime.unobservedExits =
-      random.randomBool(Probability(1, in: 3)) ? .always : .never
-    let hasExits = script.restartPolicy != "Always" && random.randomBool(Probability(1, in: 2))
+      random.oneIn(3) ? .always : .never
+    let hasExits = script.restartPolicy != "Always" && random.oneIn(2)
     configuration.runtime.exits = hasExits ? Probability(1, in: 2) : .never
     configuration.runtime.runMillisecondsMax = 500
     configuration.agent.eviction = NodeDisruption.settings
-    let disruptions = NodeDisruption.allCases
-    disruption =
-      random.randomBool(Probability(1, in: 2))
-      ? disruptions[random.randomBelow(disruptions.count)] : nil
-    confirmsDrain = random.randomBool(Probability(1, in: 2))
+    disruption = random.oneIn(2) ? random.pick(NodeDisruption.allCases) : nil
+    confirmsDrain = random.oneIn(2)
     checker = PodLifecycleChecker(script: script, mayLoseContainers: hasExits)
     var fatalEffect: Int?
     switch crash {
@@ -155,8 +152,7 @@ struct PodLifecycleRun {
 
   private mutating func deliver(_ event: HollowNode.Event) {
     var effects: [HollowNode.Effect] = []
-    let wall = WallTime(milliseconds: 1_767_225_600_000 + now.milliseconds)
-    node.step([event], at: ClockReading(instant: now, wall: wall), into: &effects)
+    node.step([event], at: ClockReading(instant: now, wall: now.wall), into: &effects)
     for effect in effects {
       switch effect {
       case .store(let effect): store.perform(effect)

@@ -1,4 +1,4 @@
-/// Runs one seeded pod on the real agent core and supervisor logic, from image pull to teardown. It
+/// Runs one seeded pod on the real node agent and supervisor logic, from image pull to teardown. It
 /// runs once without faults, then once per effect with a kill or power loss immediately after that
 /// effect.
 public enum PodLifecycleSimulation {

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// A seeded pod and the user's edits to it.
+/// A randomly generated pod and the user's edits to it.
 struct PodScript {
   let isProcess: Bool
   let restartPolicy: String
@@ -28,22 +28,22 @@ struct PodScript {
   static let configMap = Bytes("/registry/configmaps/default/settings")
 
   init(random: inout PRNG) {
-    isProcess = random.randomBool(Probability(1, in: 6))
-    restartPolicy = ["Always", "Always", "OnFailure", "Never"][random.randomBelow(4)]
+    isProcess = random.oneIn(6)
+    restartPolicy = random.pick(["Always", "Always", "OnFailure", "Never"])
     initContainers = (0..<random.randomBelow(3)).map {
-      ("init-\($0)", random.randomBool(Probability(1, in: 2)))
+      ("init-\($0)", random.oneIn(2))
     }
     mainContainers = (0...random.randomBelow(2)).map { "main-\($0)" }
-    hasHooks = random.randomBool(Probability(1, in: 2))
+    hasHooks = random.oneIn(2)
     lifetime =
-      random.randomBool(Probability(1, in: 3)) ? .milliseconds(random.randomBelow(200)) : nil
-    isDeletedByForce = random.randomBool(Probability(1, in: 3))
+      random.oneIn(3) ? .milliseconds(random.randomBelow(200)) : nil
+    isDeletedByForce = random.oneIn(3)
     let extraEdits = (0..<(isProcess ? 0 : random.randomBelow(3))).map { _ in
-      Edit.allCases[random.randomBelow(Edit.allCases.count)]
+      random.pick(Edit.allCases)
     }
     for edit in [.writeConfigMap] + extraEdits {
       edits.append(
-        (.milliseconds(random.randomBelow([10, 200, 2_000][random.randomBelow(3)])), edit))
+        (.milliseconds(random.randomBelow(random.pick([10, 200, 2_000]))), edit))
     }
   }
 
@@ -57,7 +57,7 @@ struct PodScript {
     "text \(editCounts[.writeConfigMap] ?? 0)"
   }
 
-  /// The pod as the dispatcher would write it.
+  /// Returns the pod as the control plane writes it to the node's desired-state key.
   func desiredPodJSON(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false)
     -> Bytes
   {

@@ -7,17 +7,17 @@ import ReconcilerKit
 struct AvailabilityChecker: HistoryChecker {
   static let name = "availability"
 
-  private struct State {
+  private struct DeploymentState {
     var bounds = DeploymentBounds()
     /// The number of available pods lost to external causes.
     var losses = 0
   }
 
-  private var states: [String: State] = [:]
+  private var states: [String: DeploymentState] = [:]
   /// For each ReplicaSet, the minimum availability when it was last scaled down.
   private var minWhenScaledDown: [String: Int64] = [:]
-  /// For each ReplicaSet, its pods that were unavailable at that time. They may be deleted even if
-  /// they have become available since.
+  /// For each ReplicaSet, the pods that were unavailable when it was last scaled down. They may be
+  /// deleted even if they have become available since.
   private var expendablePods: [String: Set<String>] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -38,7 +38,7 @@ struct AvailabilityChecker: HistoryChecker {
       if let old = change.old { states[old.meta.uid] = nil }
       return
     }
-    states[deployment.meta.uid, default: State()].bounds.record(deployment)
+    states[deployment.meta.uid, default: DeploymentState()].bounds.record(deployment)
   }
 
   private mutating func recordReplicaSet(_ change: ObservedRevision.Change, _ view: ClusterView) {

@@ -59,15 +59,15 @@ extension ClusterView {
 
   /// Returns a ReplicaSet's active pods: neither terminated nor being deleted.
   func activePods(ofSet uid: String) -> [StoredObject] {
-    dependents(of: uid).filter {
-      $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isActive
-    }
+    objects(.pod, controlledBy: uid).filter(\.isActive)
   }
 
   func activePods(ofDeployment uid: String) -> [StoredObject] {
-    dependents(of: uid).filter {
-      $0.meta.controller?.uid == uid && $0.objectKey?.kind == .replicaSet
-    }.flatMap { activePods(ofSet: $0.meta.uid) }
+    objects(.replicaSet, controlledBy: uid).flatMap { activePods(ofSet: $0.meta.uid) }
+  }
+
+  func objects(_ kind: Kind, controlledBy uid: String) -> [StoredObject] {
+    dependents(of: uid).filter { $0.meta.controller?.uid == uid && $0.objectKey?.kind == kind }
   }
 }
 

@@ -10,12 +10,9 @@ struct DuplicateCreationChecker: HistoryChecker {
   private var desiredReplicas: [String: [Int64: Int64]] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
-    var problem: String?
-    for change in moment.changes {
-      if let created = change.created {
-        problem = problem ?? self.violation(with: created, moment.view)
-      }
-    }
+    let problem = moment.changes.compactMap(\.created).compactMap {
+      violation(with: $0, moment.view)
+    }.first
     for change in moment.changes where change.kind == .replicaSet {
       guard let set = change.new else {
         if let old = change.old { desiredReplicas[old.meta.uid] = nil }
@@ -43,9 +40,8 @@ struct DuplicateCreationChecker: HistoryChecker {
     }
     if created.objectKey?.kind == .replicaSet, let owner = created.meta.controller {
       let template = AppsV1.ReplicaSet(created).spec.template
-      let duplicate = view.dependents(of: owner.uid).first {
-        $0.objectKey?.kind == .replicaSet && $0.meta.uid != created.meta.uid
-          && $0.meta.controller?.uid == owner.uid && AppsV1.ReplicaSet($0).spec.template == template
+      let duplicate = view.objects(.replicaSet, controlledBy: owner.uid).first {
+        $0.meta.uid != created.meta.uid && AppsV1.ReplicaSet($0).spec.template == template
       }
       if let duplicate { return "\(created.meta.name) has the template of \(duplicate.meta.name)" }
     }

@@ -22,7 +22,9 @@ struct EvictionChecker: HistoryChecker {
         absences[node]?[last].until = moment.at
       }
     }
-    guard let evicted = Self.evictedPod(moment), let node = evicted.pod?.node else { return nil }
+    guard let evicted = moment.deletedPod(withEvent: "TaintManagerEviction"),
+      let node = evicted.pod?.node
+    else { return nil }
     let tolerated = Duration.seconds(Self.toleratedSeconds(evicted))
     let wasAbsentLongEnough = (absences[node] ?? []).contains { absence in
       // Allow two seconds, because the clocks of processes differ, and a watch may report the end
@@ -31,15 +33,6 @@ struct EvictionChecker: HistoryChecker {
     }
     guard !wasAbsentLongEnough else { return nil }
     return "\(evicted.meta.name) is evicted from \(node), which was not gone for \(tolerated)"
-  }
-
-  /// Returns the pod that this revision deletes with an eviction event.
-  private static func evictedPod(_ moment: ObservedRevision) -> StoredObject? {
-    let isEviction = moment.changes.contains { change in
-      change.createdEvent?.reason == "TaintManagerEviction"
-    }
-    guard isEviction else { return nil }
-    return moment.changes.first { $0.kind == .pod && $0.isDeletion }?.old
   }
 
   private static func toleratedSeconds(_ pod: StoredObject) -> Int64 {

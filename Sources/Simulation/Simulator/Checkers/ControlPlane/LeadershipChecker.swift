@@ -15,10 +15,10 @@ struct LeadershipChecker: HistoryChecker {
     let problem = violation(in: moment)
     for change in moment.changes {
       guard case .candidate(let component, let lease) = change.key else { continue }
-      var known = candidates[component] ?? []
-      known.removeAll { $0.lease == lease }
-      if let new = change.new { known.append((new.createRevision, lease)) }
-      candidates[component] = known
+      candidates[component]?.removeAll { $0.lease == lease }
+      if let new = change.new {
+        candidates[component, default: []].append((new.createRevision, lease))
+      }
     }
     return problem
   }
@@ -50,10 +50,8 @@ struct LeadershipChecker: HistoryChecker {
       guard let new = change.new else { continue }
       switch (change.kind, change.old) {
       case (.pod, nil) where new.meta.controller?.kind == "ReplicaSet": return "replicaset"
-      case (.replicaSet, nil) where new.meta.controller?.kind == "Deployment":
-        return "deployment"
-      case (.pod, let old?) where old.pod?.node == "" && new.pod?.node != "":
-        return "scheduler"
+      case (.replicaSet, nil) where new.meta.controller?.kind == "Deployment": return "deployment"
+      case (.pod, let old?) where old.pod?.node == "" && new.pod?.node != "": return "scheduler"
       case (.replicaSet, let old?) where Self.isStatusUpdate(old, new): return "replicaset"
       case (.deployment, let old?) where Self.isStatusUpdate(old, new): return "deployment"
       default: continue
@@ -67,12 +65,10 @@ struct LeadershipChecker: HistoryChecker {
       && old.json["metadata"] == new.json["metadata"]
   }
 
-  /// Returns the component whose leadership the writers' Txns compare.
+  /// Returns the component whose candidate key appears in the compares of these Txns.
   private static func declaredComponent(_ authors: [TxnTracker.Entry]) -> String? {
-    for author in authors {
-      for compare in author.txn.compare where compare.rangeEnd.isEmpty {
-        if case .candidate(let component, _) = StoreKey(compare.key) { return component }
-      }
+    for compare in authors.flatMap(\.txn.compare) where compare.rangeEnd.isEmpty {
+      if case .candidate(let component, _) = StoreKey(compare.key) { return component }
     }
     return nil
   }

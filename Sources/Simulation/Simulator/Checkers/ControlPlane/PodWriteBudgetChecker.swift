@@ -57,8 +57,7 @@ struct PodWriteBudgetChecker: HistoryChecker {
       return subject.kind == "Pod" ? subject.uid : nil
     case .object, .grant, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
-      .desiredVolume, .actualVolume, .record,
-      .drain:
+      .desiredVolume, .actualVolume, .record, .drain:
       return nil
     }
   }

@@ -10,17 +10,14 @@ struct SingleChangePerCollectionChecker: HistoryChecker {
   static let name = "one-object"
 
   mutating func check(_ moment: ObservedRevision) -> String? {
-    var seen: [Kind] = []
+    var seen: Set<Kind> = []
     for change in moment.changes {
       guard let kind = change.kind else { continue }
       if kind == .event, change.new == nil { continue }
-      guard seen.contains(kind) else {
-        seen.append(kind)
-        continue
-      }
+      if seen.insert(kind).inserted { continue }
       guard kind == .resourceQuota else { return "two objects of \(kind.plural) change at once" }
-      for quota in moment.changes where quota.kind == .resourceQuota {
-        guard !quota.isQuotaUsageUpdate(in: moment) else { continue }
+      for quota in moment.changes where quota.kind == kind && !quota.isQuotaUsageUpdate(in: moment)
+      {
         return "two quotas change at once, and \(quota.key.bytes.text) is not just charged"
       }
     }

@@ -7,7 +7,7 @@ import ReconcilerKit
 struct SurgeChecker: HistoryChecker {
   static let name = "surge"
   private var bounds: [String: DeploymentBounds] = [:]
-  /// The total of each Deployment after the previous revision.
+  /// The existing and requested pods of each Deployment after the previous revision.
   private var committedPods: [String: Int64] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -31,12 +31,8 @@ struct SurgeChecker: HistoryChecker {
 
   private static func committedPodCount(by deployment: StoredObject, in view: ClusterView) -> Int64
   {
-    view.dependents(of: deployment.meta.uid).reduce(0) { sum, set in
-      guard set.objectKey?.kind == .replicaSet,
-        set.meta.controller?.uid == deployment.meta.uid
-      else { return sum }
-      let desired = set.specReplicas ?? 0
-      return sum + max(desired, Int64(view.activePods(ofSet: set.meta.uid).count))
+    view.objects(.replicaSet, controlledBy: deployment.meta.uid).reduce(0) { sum, set in
+      sum + max(set.specReplicas ?? 0, Int64(view.activePods(ofSet: set.meta.uid).count))
     }
   }
 

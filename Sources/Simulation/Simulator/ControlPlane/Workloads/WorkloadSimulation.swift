@@ -48,7 +48,7 @@ public enum WorkloadSimulation {
   }
 }
 
-/// A controller's scenario, combined with the reconcilers that every pod needs.
+/// A `WorkloadScenario` plus the `default` namespace and the reconcilers that every pod needs.
 private struct CompleteWorkloadScenario: ClusterScenario {
   let reconcilers: [any Reconciler]
   private let scenario: any WorkloadScenario

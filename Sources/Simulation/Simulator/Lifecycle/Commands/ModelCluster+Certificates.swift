@@ -17,7 +17,7 @@ extension ModelCluster {
         at: time(on: host), validity: certificateSettings.leafValidity)
   }
 
-  /// A control plane host signs its own certificates, and other hosts request theirs.
+  /// Renews the certificates if they are due. Only a control plane host signs its own.
   mutating func renewCertificates(on host: Int) throws -> [ModelEffect] {
     guard hosts[host].roles.contains(.controlPlane) else {
       return hasCurrentCertificate(host) ? [] : try requestCertificates(for: host)

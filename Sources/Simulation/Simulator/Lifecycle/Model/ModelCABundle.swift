@@ -1,7 +1,7 @@
 import Base
 import ClusterCore
 
-/// A CA. Its identifier represents its key.
+/// A simulated certificate authority. `id` represents its private key.
 struct ModelCA: Hashable {
   let id: Int
   let lifetime: CertificateLifetime

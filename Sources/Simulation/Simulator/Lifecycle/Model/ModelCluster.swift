@@ -7,7 +7,7 @@ import ClusterCore
 /// target `Cluster` does on a real host. It is a value, so a run can be copied after any effect.
 struct ModelCluster {
   var hosts: [ModelHost] = [] { didSet { changes += 1 } }
-  /// `init` and each restore add a store.
+  /// All stores that were ever created, by `keelson init` and by each restore.
   var stores: [ModelClusterStore] = [] { didSet { changes += 1 } }
   var backup: ModelBackup?
   var now = WallTime(milliseconds: 1_800_000_000_000)
@@ -141,7 +141,7 @@ struct ModelCluster {
     return hosts[server].files.member?.store ?? 0
   }
 
-  /// The store rejects a removal that would leave too few reachable members.
+  /// Removes a store member, or throws if the remaining reachable members would lack a quorum.
   mutating func removeMember(_ id: UInt64, through server: Int) throws {
     guard let store = servingStore(on: server) else { return }
     let remaining = reachableVoters(of: server).count { hosts[$0].files.member?.id != id }
@@ -158,7 +158,7 @@ struct ModelCluster {
     else { return }
     guard !hosts[host].otherHosts(with: .store).isEmpty else {
       checkInvariant(stores.isEmpty, "\(plan.name) created an empty store")
-      hosts[host].files.member = addStore(ModelClusterStore(members: []), on: plan)
+      hosts[host].files.member = addStore(ModelClusterStore(), on: plan)
       return
     }
     guard let store = try? storeIndex(for: host, includesOwn: false),

@@ -4,17 +4,13 @@ import ClusterCore
 /// A store, modeled as a single linearizable value. Replication is tested separately, by the
 /// `store` scenario.
 struct ModelClusterStore {
-  var members: [MemberPlan.MemberEntry]
+  var members: [MemberPlan.MemberEntry] = []
   private(set) var records = HostRecords()
   var caBundle: ModelCABundle? { didSet { revision += 1 } }
   /// The value that a user has written last.
   var userValue = 0
   /// Increases with each change that a host agent watches.
   private(set) var revision = 1
-
-  init(members: [MemberPlan.MemberEntry]) {
-    self.members = members
-  }
 
   /// The voting members. A new member votes only after it has started, which sets its name.
   var voters: [MemberPlan.MemberEntry] { members.filter { !$0.name.isEmpty } }

@@ -11,13 +11,13 @@ struct AutoscalerScenario: WorkloadScenario {
   static let name = "autoscaler"
   static let plantedBugs = [PlantedBug.noStabilization]
 
-  private static let key = ObjectKey(.horizontalPodAutoscaler, namespace: "default", name: "web")
+  private static let key = ObjectKey.inDefault(.horizontalPodAutoscaler, "web")
   private let workload: UserWorkload
   private let limits: ScalingChecker.Limits
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     workload = UserWorkload(
-      kind: [.deployment, .replicaSet][random.randomBelow(2)], namespace: "default", name: "web")
+      kind: random.pick([.deployment, .replicaSet]), namespace: "default", name: "web")
     limits = ScalingChecker.Limits(
       replicas: Int64(1 + random.randomBelow(2))...Int64(4 + random.randomBelow(2)),
       stepUp: Int64(1 + random.randomBelow(2)), windowSeconds: Int64(15 + random.randomBelow(6)))

@@ -13,18 +13,13 @@ struct ScalingChecker: HistoryChecker {
     let windowSeconds: Int64
   }
 
-  private let target: ObjectKey
-  private let limits: Limits
-  private var peak: Int64 = 0
-  private var lastScaleUp: WallTime?
+  let target: ObjectKey
+  let limits: Limits
+  var peak: Int64 = 0
+  var lastScaleUp: WallTime?
 
   /// Status times have one-second precision, and process clocks differ by up to half a second.
   private static let slackSeconds: Int64 = 2
-
-  init(target: ObjectKey, limits: Limits) {
-    self.target = target
-    self.limits = limits
-  }
 
   mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.key == .object(target) }),

@@ -6,7 +6,7 @@ extension SimulatedControlPlane {
   /// Simulates the metrics API by querying the hollow nodes. It occasionally fails during the fault
   /// phase.
   func queryUsage(_ request: UsageRequest) -> UsageResponse.Outcome {
-    if !isFaultFree, world.random.randomBool(Probability(1, in: 10)) {
+    if !isFaultFree, world.random.oneIn(10) {
       return .failed(reason: "no API server answers")
     }
     let usages = nodes.compactMap { $0.usage(in: self) }

@@ -71,9 +71,7 @@ struct CertificateScenario: WorkloadScenario {
 
   private static func createRequest(
     _ name: String, _ signer: SigningRequest.Signer, by node: String = "n1"
-  )
-    -> UserAction
-  {
+  ) -> UserAction {
     let spec: JSONValue = [
       "request": .string(Base64.encode(Bytes(pem))), "signerName": .string(signer.rawValue),
       "usages": ["digital signature", "client auth"], "username": .string("system:node:\(node)"),

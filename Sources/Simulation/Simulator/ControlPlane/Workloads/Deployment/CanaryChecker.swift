@@ -23,8 +23,8 @@ struct CanaryChecker: HistoryChecker {
       }
     }
     for change in moment.changes where change.kind == .replicaSet {
-      guard let set = change.new, Self.replicaCount(set) > max(1, Self.replicaCount(change.old)),
-        view.objects(.replicaSet).count(where: { Self.replicaCount($0) > 0 }) > 1
+      guard let set = change.new, set.specReplicas ?? 0 > max(1, change.old?.specReplicas ?? 0),
+        view.objects(.replicaSet).count(where: { $0.specReplicas ?? 0 > 0 }) > 1
       else { continue }
       let readyMilliseconds =
         firstReady[set.meta.uid].map { moment.at.wall.milliseconds - $0.milliseconds } ?? 0
@@ -35,9 +35,6 @@ struct CanaryChecker: HistoryChecker {
     return nil
   }
 
-  private static func replicaCount(_ set: StoredObject?) -> Int64 {
-    set?.specReplicas ?? 0
-  }
 }
 
 extension ClusterView {

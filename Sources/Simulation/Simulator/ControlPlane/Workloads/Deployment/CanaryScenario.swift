@@ -11,8 +11,8 @@ import Schemas
 struct CanaryScenario: WorkloadScenario {
   static let name = "canary"
   static let plantedBugs: [PlantedBug] = [.podsBeforeWeights]
-  private static let web = ObjectKey(.deployment, namespace: "default", name: "web")
-  private static let service = ObjectKey(.service, namespace: "default", name: "web")
+  private static let web = ObjectKey.inDefault(.deployment, "web")
+  private static let service = ObjectKey.inDefault(.service, "web")
   private static let rollouts = Kind(
     customGroup: "keelson.dev", plural: "rollouts", isNamespaced: true)
 

@@ -9,8 +9,8 @@ import Reconcilers
 struct ConfigurationScenario: WorkloadScenario {
   static let name = "configuration"
   static let plantedBugs: [PlantedBug] = []
-  private static let web = ObjectKey(.deployment, namespace: "default", name: "web")
-  private static let configMapKey = ObjectKey(.configMap, namespace: "default", name: "paint")
+  private static let web = ObjectKey.inDefault(.deployment, "web")
+  private static let configMapKey = ObjectKey.inDefault(.configMap, "paint")
 
   let reconcilers: [any Reconciler] = [
     DeploymentReconciler(kinds: [.configMap]), ReplicaSetReconciler(),

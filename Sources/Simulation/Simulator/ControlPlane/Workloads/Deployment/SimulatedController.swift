@@ -6,7 +6,7 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Runs an add-on's controller as a reconciler, with each API request as one step.
+/// Runs an add-on's controller as a reconciler, with one store transaction for each API request.
 ///
 /// Unlike in a real cluster, every write fails if its target object has changed, and the controller
 /// keeps no state between plans.
@@ -45,7 +45,7 @@ struct SimulatedController<Base: Controller & Sendable>: Reconciler {
     let writes = step.plans.sorted { $0.key < $1.key }.flatMap(\.value)
     // Delay some requests at random, because a real controller sends the requests of different keys
     // concurrently, in any order.
-    if !writes.isEmpty, context.random.randomBool(Probability(1, in: 3)) {
+    if !writes.isEmpty, context.random.oneIn(3) {
       return ReconcilePlan(requeueAfter: .milliseconds(100))
     }
     let wait = step.wakeTime.map {

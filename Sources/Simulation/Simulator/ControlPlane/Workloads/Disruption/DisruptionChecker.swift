@@ -6,12 +6,8 @@ import ReconcilerKit
 struct DisruptionChecker: HistoryChecker {
   static let name = "disruption"
   /// The minimum number of healthy pods, regardless of the budget's status.
-  private let healthyMin: Int64
-  private var maxHealthySinceEviction = 0
-
-  init(healthyMin: Int64) {
-    self.healthyMin = healthyMin
-  }
+  let healthyMin: Int64
+  var maxHealthySinceEviction = 0
 
   static func isEviction(_ change: ObservedRevision.Change) -> Bool {
     guard change.kind == .pod, change.isDeletion, change.old?.isAvailable == true else {

@@ -29,20 +29,20 @@ struct DisruptionScenario: WorkloadScenario {
     ("minAvailable", 2, 2), ("minAvailable", "60%", 3), ("maxUnavailable", 1, 3),
     ("maxUnavailable", "30%", 2),
   ]
-  private static let budget = ObjectKey(.podDisruptionBudget, namespace: "default", name: "web")
+  private static let budget = ObjectKey.inDefault(.podDisruptionBudget, "web")
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
-    rule = Self.rules[random.randomBelow(Self.rules.count)]
+    rule = random.pick(Self.rules)
     web.replicas = 3 + random.randomBelow(2)
     var spec = PolicyV1.PodDisruptionBudgetSpec { $0.selector = .init(app: "web") }
     spec.json[rule.field] = rule.value
-    if random.randomBool(Probability(1, in: 2)) { spec.unhealthyPodEvictionPolicy = "AlwaysAllow" }
+    if random.oneIn(2) { spec.unhealthyPodEvictionPolicy = "AlwaysAllow" }
     actions = [.create(web.key, .object(web.json)), .create(Self.budget, ["spec": spec.value])]
     for _ in 0..<3 {
       actions.append(Self.evict(where: \.isAvailable))
       switch random.randomBelow(4) {
       case 0: actions.append(.deleteAnyPod())
-      case 1: actions += Self.drain(plan.nodes[random.randomBelow(plan.nodes.count)])
+      case 1: actions += Self.drain(random.pick(plan.nodes))
       case 2: web.replicas = 3 + random.randomBelow(2)
       default: web.version = 2
       }

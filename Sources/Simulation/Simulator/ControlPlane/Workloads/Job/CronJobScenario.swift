@@ -21,7 +21,7 @@ struct CronJobScenario: WorkloadScenario {
     // Faults continue past the second scheduled run.
     plan.faultTime = .seconds(70)
     historyLimit = Int64(random.randomBelow(2))
-    let keys = ["slow", "brief"].map { ObjectKey(.cronJob, namespace: "default", name: $0) }
+    let keys = ["slow", "brief"].map { ObjectKey.inDefault(.cronJob, $0) }
     let policy: JSONValue = random.randomBool(Probability(2, in: 3)) ? "Forbid" : "Replace"
     actions = [
       createCronJob(keys[0], policy: policy, runSeconds: 62), Self.backdateCreation(keys[0]),

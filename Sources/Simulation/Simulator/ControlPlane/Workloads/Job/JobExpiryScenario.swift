@@ -16,7 +16,7 @@ struct JobExpiryScenario: WorkloadScenario {
   private(set) var actions: [UserAction] = []
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
-    let keys = ["good", "bad"].map { ObjectKey(.job, namespace: "default", name: $0) }
+    let keys = ["good", "bad"].map { ObjectKey.inDefault(.job, $0) }
     let seconds = Int64(3 + random.randomBelow(10))
     for (exitCode, key) in keys.enumerated() {
       let template = Self.template(

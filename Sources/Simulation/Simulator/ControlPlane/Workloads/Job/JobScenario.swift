@@ -19,14 +19,16 @@ struct JobScenario: WorkloadScenario {
   /// The expected final condition of each remaining Job.
   private var expectedConditions = ["indexed Complete", "plain Complete"]
 
-  private static let (plain, indexed, third) = (jobKey("plain"), jobKey("indexed"), jobKey("third"))
+  private static let plain = ObjectKey.inDefault(.job, "plain")
+  private static let indexed = ObjectKey.inDefault(.job, "indexed")
+  private static let third = ObjectKey.inDefault(.job, "third")
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
     // Each consecutive lost pod doubles the backoff of the next, up to ten minutes.
     plan.convergenceTimeout = .seconds(900)
     var spec = Self.randomJobSpec(&random)
     spec.completionMode = "Indexed"
-    if random.randomBool(Probability(1, in: 2)) { spec.backoffLimitPerIndex = 50 }
+    if random.oneIn(2) { spec.backoffLimitPerIndex = 50 }
     actions = [
       .create(Self.plain, ["spec": Self.randomJobSpec(&random).value]),
       .create(Self.indexed, ["spec": spec.value]),
@@ -44,17 +46,13 @@ struct JobScenario: WorkloadScenario {
       + withFinalizers.map { "\($0.meta.name) has a finalizer" }
   }
 
-  private static func jobKey(_ name: String) -> ObjectKey {
-    ObjectKey(.job, namespace: "default", name: name)
-  }
-
   private static func randomJobSpec(_ random: inout PRNG) -> BatchV1.JobSpec {
     var spec = BatchV1.JobSpec.empty
     spec.completions = 3
     spec.parallelism = Int64(1 + random.randomBelow(2))
     spec.backoffLimit = 50
     spec.podReplacementPolicy =
-      random.randomBool(Probability(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
+      random.oneIn(2) ? "Failed" : "TerminatingOrFailed"
     spec.template = template(
       app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.randomBelow(8_000))
     return spec
@@ -67,7 +65,7 @@ struct JobScenario: WorkloadScenario {
     let size = Int64(1 + random.randomBelow(4))
     switch random.randomBelow(4) {
     case 0:
-      let key = random.randomBool(Probability(1, in: 2)) ? plain : indexed
+      let key = random.oneIn(2) ? plain : indexed
       return [edit(key) { $0.suspend = true }, edit(key) { $0.suspend = false }]
     case 1: return [edit(plain) { $0.parallelism = size }]
     case 2: return [edit(indexed) { ($0.completions, $0.parallelism) = (size, size) }]
@@ -78,20 +76,20 @@ struct JobScenario: WorkloadScenario {
   private mutating func addThirdJob(_ random: inout PRNG) {
     let endless = Self.template(app: "third", restartPolicy: "Never")
     let failing = Self.template(
-      app: "third", restartPolicy: random.randomBool(Probability(1, in: 2)) ? "Never" : "OnFailure",
+      app: "third", restartPolicy: random.oneIn(2) ? "Never" : "OnFailure",
       runMilliseconds: 1_000, exitCode: 1)
-    guard random.randomBool(Probability(1, in: 2)) else {
+    guard random.oneIn(2) else {
       let specs: [JSONValue] = [
         ["backoffLimit": 1, "template": failing.value],
         ["activeDeadlineSeconds": 5, "template": endless.value],
       ]
-      actions.append(.create(Self.third, ["spec": specs[random.randomBelow(specs.count)]]))
+      actions.append(.create(Self.third, ["spec": random.pick(specs)]))
       return expectedConditions.append("third Failed")
     }
     let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
     actions += [
       .create(Self.third, ["spec": ["parallelism": 2, "template": endless.value]]),
-      .delete(Self.third, DeleteOptions(propagation: policies[random.randomBelow(policies.count)])),
+      .delete(Self.third, DeleteOptions(propagation: random.pick(policies))),
     ]
   }
 }

@@ -6,13 +6,9 @@ struct PreemptionChecker: HistoryChecker {
   static let name = "preemption"
   private typealias Role = PreemptionScenario.PodRole
 
-  private let minAvailable: Int
+  let minAvailable: Int
   /// For each node, the number of pods that may still be preempted for the pods nominated to it.
-  private var allowances: [String: Int] = [:]
-
-  init(minAvailable: Int) {
-    self.minAvailable = minAvailable
-  }
+  var allowances: [String: Int] = [:]
 
   static func isPreemption(_ change: ObservedRevision.Change) -> Bool {
     let conditions = change.new.map(CoreV1.Pod.init)?.status.conditions ?? []

@@ -49,11 +49,11 @@ struct PreemptionScenario: WorkloadScenario {
       .create(
         ObjectKey(.priorityClass, name: "polite"), ["value": 1000, "preemptionPolicy": "Never"]),
       .create(
-        ObjectKey(.podDisruptionBudget, namespace: "default", name: "kept"), ["spec": budget]),
+        .inDefault(.podDisruptionBudget, "kept"), ["spec": budget]),
       Self.createWorkload(.kept, replicas: 2), Self.createWorkload(.batch, replicas: capacity - 2),
       .wait(until: "the cluster is full") {
         $0.objects(.pod).count(where: \.isAvailable) == capacity
-      }, Self.createWorkload([.fan, .loner, .polite][random.randomBelow(3)], replicas: 1),
+      }, Self.createWorkload(random.pick([.fan, .loner, .polite]), replicas: 1),
       .sleep(for: .seconds(random.randomBelow(4))),
       Self.createWorkload(.urgent, replicas: capacity),
     ]
@@ -95,6 +95,6 @@ struct PreemptionScenario: WorkloadScenario {
       "selector": ["matchLabels": ["app": .string(role.rawValue)]],
     ]
     return .create(
-      ObjectKey(.replicaSet, namespace: "default", name: role.rawValue), ["spec": spec])
+      .inDefault(.replicaSet, role.rawValue), ["spec": spec])
   }
 }

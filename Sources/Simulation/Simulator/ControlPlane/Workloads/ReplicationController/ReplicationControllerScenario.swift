@@ -8,7 +8,7 @@ import Reconcilers
 struct ReplicationControllerScenario: WorkloadScenario {
   static let name = "replicationcontroller"
   static let plantedBugs: [PlantedBug] = [.unreadyReplicasUncounted]
-  private static let key = ObjectKey(.replicationController, namespace: "default", name: "web")
+  private static let key = ObjectKey.inDefault(.replicationController, "web")
 
   let reconcilers: [any Reconciler] = [ReplicaSetReconciler.replicationControllers]
   let checkers: [any HistoryChecker] = [ReplicaCountChecker()]
@@ -27,7 +27,7 @@ struct ReplicationControllerScenario: WorkloadScenario {
       case 2, 3: actions.append(.deleteAnyPod())
       default:
         let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
-        let options = DeleteOptions(propagation: policies[random.randomBelow(policies.count)])
+        let options = DeleteOptions(propagation: random.pick(policies))
         actions += [.delete(Self.key, options), Self.createAction(replicas: replicas)]
       }
     }

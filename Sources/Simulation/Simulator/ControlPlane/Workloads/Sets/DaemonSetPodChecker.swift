@@ -31,7 +31,7 @@ struct DaemonSetPodChecker: HistoryChecker {
       let isSecondSurge = change.created != nil && byNode.count { $0.value.count > 1 } > 1
       return isSecondSurge ? "\(node) gets a second daemon while another node has two" : nil
     }
-    guard moment.podDeletedByController?.isServing == true else { return nil }
+    guard moment.deletedPod(withEvent: "SuccessfulDelete")?.isServing == true else { return nil }
     unavailableNodes.insert(node)
     return unavailableNodes.count > (surges ? 0 : 1)
       ? "the update has taken \(unavailableNodes.sorted()) down" : nil

@@ -8,7 +8,7 @@ import Reconcilers
 /// node is tainted to exclude it.
 struct DaemonSetScenario: RollingUpdateScenario {
   static let name = "daemonset"
-  static let key = ObjectKey(.daemonSet, namespace: "default", name: "agent")
+  static let key = ObjectKey.inDefault(.daemonSet, "agent")
   static let plantedBugs: [PlantedBug] = [.daemonsReplacedAtOnce]
 
   let actions: [UserAction]
@@ -21,8 +21,8 @@ struct DaemonSetScenario: RollingUpdateScenario {
   }
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
-    let surges = random.randomBool(Probability(1, in: 2))
-    let taintedNode = plan.nodes[random.randomBelow(plan.nodes.count)]
+    let surges = random.oneIn(2)
+    let taintedNode = random.pick(plan.nodes)
     lastImage = "app:v\(1 + random.randomBelow(3))"
     lastNodes = plan.nodes.filter { $0 != taintedNode }
     checkers = [DaemonSetPodChecker(surges: surges)]

@@ -59,13 +59,3 @@ extension StoredObject {
   var firstImage: String { CoreV1.Pod(self).spec.containers.first?.image ?? "" }
   var isServing: Bool { pod?.isReady == true && !meta.isBeingDeleted }
 }
-
-extension ObservedRevision {
-  /// The previous state of the pod that its controller deleted in this revision.
-  var podDeletedByController: StoredObject? {
-    guard changes.contains(where: { $0.createdEvent?.reason == "SuccessfulDelete" }) else {
-      return nil
-    }
-    return changes.first { $0.kind == .pod && $0.isDeletion }?.old
-  }
-}

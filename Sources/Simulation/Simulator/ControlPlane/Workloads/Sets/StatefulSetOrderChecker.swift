@@ -39,7 +39,7 @@ struct StatefulSetOrderChecker: HistoryChecker {
     {
       return "\(name) is removed before \(info.node) has reported its end"
     }
-    guard let deleted = moment.podDeletedByController else { return nil }
+    guard let deleted = moment.deletedPod(withEvent: "SuccessfulDelete") else { return nil }
     guard desired.contains(ordinal) else {
       let isInOrder = !pods.contains { Self.ordinal(of: $0) > ordinal }
       return isOrdered && !isInOrder ? "\(name) is deleted before its successor is gone" : nil

@@ -8,7 +8,7 @@ import Reconcilers
 /// down.
 struct StatefulSetScenario: RollingUpdateScenario {
   static let name = "statefulset"
-  static let key = ObjectKey(.statefulSet, namespace: "default", name: "db")
+  static let key = ObjectKey.inDefault(.statefulSet, "db")
   static let plantedBugs: [PlantedBug] = [.ordinalOutOfOrder]
 
   let actions: [UserAction]
@@ -43,8 +43,8 @@ struct StatefulSetScenario: RollingUpdateScenario {
     lastImage = "app:v\(1 + random.randomBelow(3))"
     lastOrdinals = start..<start + last
     // Only pods without a local volume can move to another node.
-    let hasClaims = random.randomBool(Probability(1, in: 2))
-    let retains = random.randomBool(Probability(1, in: 2))
+    let hasClaims = random.oneIn(2)
+    let retains = random.oneIn(2)
     lastClaims = !hasClaims ? 0..<0 : retains ? start..<start + 3 : lastOrdinals
     checkers = [StatefulSetOrderChecker(isOrdered: isOrdered, maxUnavailable: maxUnavailable)]
     let initialActions: [UserAction] = [

@@ -28,7 +28,7 @@ struct StorageScenario: WorkloadScenario {
   private let retains: Bool
 
   init(random: inout PRNG, plan: inout ControlPlaneFaultPlan) {
-    retains = random.randomBool(Probability(1, in: 2))
+    retains = random.oneIn(2)
     let (kept, brief) = (Self.claimKey("kept"), Self.claimKey("brief"))
     let policy: JSONValue = [
       "provisioner": .string(LocalProvisioner.identity),
@@ -48,7 +48,8 @@ struct StorageScenario: WorkloadScenario {
     var changes: [UserAction] = [
       .edit(kept, as: CoreV1.PersistentVolumeClaim.self) {
         $0.spec.resources.requests["storage"] = Quantity("2Gi")
-      }, .delete(brief), .delete(Self.replicaSetKey("brief")), .deleteAnyPod(), .deleteAnyPod(),
+      }, .delete(brief), .delete(.inDefault(.replicaSet, "brief")), .deleteAnyPod(),
+      .deleteAnyPod(),
     ]
     changes.shuffle(using: &random)
     let binding = UserAction.wait(until: "the claims are bound") { view in
@@ -97,11 +98,7 @@ struct StorageScenario: WorkloadScenario {
   // MARK: - Objects
 
   private static func claimKey(_ name: String) -> ObjectKey {
-    ObjectKey(.persistentVolumeClaim, namespace: "default", name: name)
-  }
-
-  private static func replicaSetKey(_ name: String) -> ObjectKey {
-    ObjectKey(.replicaSet, namespace: "default", name: name)
+    .inDefault(.persistentVolumeClaim, name)
   }
 
   private static func claimSpec(class name: String?) -> JSONValue {
@@ -133,6 +130,6 @@ struct StorageScenario: WorkloadScenario {
       "replicas": .number(replicas), "selector": ["matchLabels": ["app": .string(app)]],
       "template": pod.value,
     ]
-    return .create(replicaSetKey(app), ["spec": spec])
+    return .create(.inDefault(.replicaSet, app), ["spec": spec])
   }
 }
