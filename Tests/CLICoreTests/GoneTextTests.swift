@@ -4,7 +4,7 @@ import PodHistory
 import Testing
 
 @Suite struct `The description of a deleted pod` {
-  @Test func `every log line is prefixed with a marker`() {
+  @Test func `each log line of a deleted pod is printed with a vertical bar before it`() {
     let now = WallTime(milliseconds: 0)
     var attempt = DeletedPod.Attempt(
       number: 1, exitCode: 1, reason: "Error", startedAt: now, finishedAt: now)

@@ -68,11 +68,11 @@ import Testing
   }
 
   @Test(arguments: ["web", "svc/x/web:80", "pod/web:8080", "[fd00::2]:8080", "192.0.2.2:30080"])
-  func `a working path has no fault`(target: String) throws {
+  func `net check reports no failure for a working connection`(target: String) throws {
     #expect(try fault("client", target) == nil)
   }
 
-  @Test func `the diagnosis respects a load balancer's source ranges`() throws {
+  @Test func `net check applies the loadBalancerSourceRanges of a Service`() throws {
     #expect(try fault("198.18.0.9", "svc/web") == nil)
     #expect(try fault("outside", "svc/web")?.contains("loadBalancerSourceRanges") == true)
   }

@@ -33,7 +33,7 @@ import Testing
     #expect(try readiness(.deployment, object).description == expected)
   }
 
-  @Test func `the status of an earlier generation does not count`() throws {
+  @Test func `an object is not ready while its status is from an earlier generation`() throws {
     let object = """
       {metadata: {generation: 2}, spec: {replicas: 1},
        status: {observedGeneration: 1, replicas: 1, updatedReplicas: 1, availableReplicas: 1}}
@@ -56,7 +56,7 @@ import Testing
     #expect(try readiness(.statefulSet, object).description == expected)
   }
 
-  @Test func `a rollback or a replaced object is a failure`() throws {
+  @Test func `waiting fails if the applied object is rolled back or replaced`() throws {
     let now = "{metadata: {uid: a}, spec: {replicas: 0, template: {spec: {hostname: old}}}}"
     #expect(try readiness(.deployment, now) == .done("ready"))
     for applied in [now.replacing("old", with: "new"), now.replacing("uid: a", with: "uid: b")] {
@@ -64,7 +64,7 @@ import Testing
     }
   }
 
-  @Test func `a claim is not waited for if only a pod can bind it`() throws {
+  @Test func `an unused PVC with WaitForFirstConsumer binding is not waited for`() throws {
     func claim(_ storageClass: String, _ annotations: String = "") throws -> String {
       let object =
         "{metadata: {annotations: {\(annotations)}}, spec: {storageClassName: \(storageClass)}}"

@@ -16,7 +16,7 @@ import Testing
     return ["spec": ["nodeName": node, "containers": [container]], "status": ["phase": phase]]
   }
 
-  @Test func `only bound pods that have not terminated are counted`() {
+  @Test func `top counts only scheduled pods that have not terminated`() {
     let pods = [
       pod(on: "a", cpu: "1"), pod(on: "a", cpu: "250m", phase: "Pending"),
       pod(on: "a", cpu: "8", phase: "Succeeded"), pod(on: "", cpu: "8", phase: "Pending"),

@@ -24,12 +24,12 @@ import Testing
     }
   }
 
-  @Test func `a dash offers the flags of the innermost command`() {
+  @Test func `completing a dash offers the flags of the innermost subcommand`() {
     #expect(candidates("store get -")?.contains("--prefix") == true)
     #expect(candidates("store lease grant --")?.contains("--prefix") == false)
   }
 
-  @Test func `help offers commands and pages, each once`() throws {
+  @Test func `completion after help offers each command and manual page once`() throws {
     let offered = try #require(candidates("help "))
     #expect(offered.contains("getting-started") && offered.count { $0 == "undo" } == 1)
     #expect(candidates("store help ")?.contains("getting-started") == false)
@@ -46,7 +46,7 @@ import Testing
   }
 
   @Test(arguments: ["apply -f ", "apply -f a.yaml -f b", "restore --yes ", "up --dir=/v"])
-  func `a path is left to the shell`(line: String) async throws {
+  func `file paths are completed by the shell`(line: String) async throws {
     let typed = line.split(byte: " ", omittingEmptySubsequences: false).map(String.init)
     #expect(try await CommandResult(["__complete"] + typed).code == 3)
   }
@@ -65,7 +65,7 @@ import Testing
     #expect(arguments.pendingFlag?.name == "output")
   }
 
-  @Test func `the scripts get the candidates with the typed prefix, and their descriptions`()
+  @Test func `__complete prints the candidates with the typed prefix, and their descriptions`()
     async throws
   {
     let lines = try await CommandResult("__complete und").lines

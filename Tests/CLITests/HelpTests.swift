@@ -45,7 +45,7 @@ import Testing
     #expect(output[usage.upperBound...].contains("\n# Undo changes and deletions\n"))
   }
 
-  @Test func `an alias prints its page`() async throws {
+  @Test func `help with the alias of a manual page prints that page`() async throws {
     let page = try #require(manualPages.first { !$0.aliases.isEmpty })
     #expect(try await CommandResult(["help", page.aliases[0]]).output.hasSuffix(page.text))
   }
@@ -61,7 +61,7 @@ import Testing
   }
 
   @Test(arguments: ["exec web -- ls --help", "store put key -- -h", "get pods"])
-  func `a help flag after the operands is left to the command`(line: String) {
+  func `a help flag after the operands is passed on to the command`(line: String) {
     #expect(Help.run(ifRequestedBy: words(line)) == nil)
   }
 }

@@ -34,7 +34,7 @@ import Testing
     #expect(try parameters("deploy/web -n shop")["namespace"] == "shop")
   }
 
-  @Test func `a selection without a name is not limited to the context's namespace`() throws {
+  @Test func `a history query without an object name covers all namespaces`() throws {
     #expect(try parameters("--user alice --since 10m") == ["user": "alice", "since": "10m"])
   }
 
@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(arguments: ["deploy/a deploy/b", "deploy a b", "deploy/web -A", "-A -n shop"])
-  func `an ambiguous selection is rejected`(line: String) {
+  func `ambiguous history operands and namespace flags are rejected`(line: String) {
     #expect(throws: InvalidFlagError.self) { try parameters(line) }
   }
 

@@ -49,7 +49,7 @@ import Testing
   }
 
   @Test(arguments: ["upp", "up --node 2", "up --nodes two", "store lease give", "hosts --unknown"])
-  func `a wrong example is detected`(line: String) {
+  func `the manual check detects an invalid example command`(line: String) {
     #expect(mistake(in: words(line)) != nil)
   }
 

@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test(arguments: fuzzSeeds)
-  func `damaged text is parsed or rejected`(seed: UInt64) {
+  func `damaged text is parsed or rejected without a crash`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let url = Array("https://[::1]:2379/v3/kv/put?a=b#c".utf8)
     for _ in 0..<50 {

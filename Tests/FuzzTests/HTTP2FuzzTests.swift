@@ -117,7 +117,7 @@ enum Conversation {
   }
 
   @Test(arguments: fuzzSeeds)
-  func `both ends handle random frames`(seed: UInt64) {
+  func `an HTTP/2 client and server handle random frames without a crash`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     let start = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)
     let settings: [UInt8] = [0, 0, 0, 4, 0, 0, 0, 0, 0]
@@ -198,7 +198,7 @@ enum Conversation {
 
 @Suite struct `Damaged header blocks` {
   @Test(arguments: fuzzSeeds)
-  func `a damaged block yields a section or an error, and the table stays within its limit`(
+  func `a damaged HPACK block yields fields or an error, and the table stays within its limit`(
     seed: UInt64
   ) {
     var mutation = Mutation(seed: seed)
@@ -223,7 +223,7 @@ enum Conversation {
   }
 
   @Test(arguments: fuzzSeeds)
-  func `undamaged blocks decode to the original fields`(seed: UInt64) throws {
+  func `undamaged HPACK blocks decode to the original fields`(seed: UInt64) throws {
     var mutation = Mutation(seed: seed)
     var decoder = HPACKDecoder(listBytesMax: 65_536)
     for _ in 0..<100 {

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct `Damaged S3 responses` {
   @Test(arguments: fuzzSeeds)
-  func `a listing is rejected or has valid objects`(seed: UInt64) {
+  func `a damaged S3 listing is rejected or has only valid objects`(seed: UInt64) {
     let object =
       "<Contents><Key>a&amp;&#x1F600;&#55296;</Key><Size>7</Size>"
       + "<LastModified>2026-01-31T12:00:00.250Z</LastModified></Contents>"

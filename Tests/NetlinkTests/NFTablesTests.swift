@@ -21,7 +21,7 @@ import Testing
     return NFTTransaction(changes, table: "ours", family: .v4).batch.bytes
   }
 
-  @Test func `only differences are written`() throws {
+  @Test func `only the differences from the kernel's nftables table are written`() throws {
     let messages = try NetlinkMessage.decodeAll(in: dump)
     let other = layout(port: 54)
     let cases: [(table: String, wanted: NFTLayout, changes: [NFTChange]?)] = [

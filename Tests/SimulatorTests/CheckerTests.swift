@@ -84,7 +84,7 @@ struct HistoryBuilder {
 }
 
 @Suite struct `The linearizability checker` {
-  @Test func `the checker accepts sequential writes, reads and swaps`() {
+  @Test func `the checker accepts sequential writes, reads and compare-and-swaps`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.read("a", ("1", 2, 2, 1), at: 2, 2, 3)
@@ -182,7 +182,7 @@ struct HistoryBuilder {
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `the checker rejects two successful swaps of the same revision`() {
+  @Test func `the checker rejects two successful compare-and-swaps of the same revision`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.swap("a", "2", ifAt: 2, succeeded: true, 3, 2, 9)
@@ -190,7 +190,7 @@ struct HistoryBuilder {
     #expect(!builder.violations.isEmpty)
   }
 
-  @Test func `the checker rejects a swap that failed although its condition held`() {
+  @Test func `the checker rejects a compare-and-swap that failed although its condition held`() {
     var builder = HistoryBuilder()
     builder.put("a", "1", 2, 0, 1)
     builder.swap("a", "2", ifAt: 2, succeeded: false, 2, 2, 3)
@@ -199,7 +199,7 @@ struct HistoryBuilder {
 
   /// No order of the twelve lost writes explains the read. The checker either tries every order or
   /// reaches its limit, and both are violations.
-  @Test func `the checker rejects a history that it cannot decide`() {
+  @Test func `the checker rejects a history that exceeds its search limit`() {
     var builder = HistoryBuilder()
     for number in 0..<12 { builder.lostPut(Bytes("k\(number)"), Bytes("v\(number)"), 0) }
     builder.put("z", "1", 14, 1, 2)

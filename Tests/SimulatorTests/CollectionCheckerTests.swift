@@ -56,19 +56,19 @@ import Testing
     #expect(two == "two objects of pods change at once")
   }
 
-  @Test func `events that expire with their lease are exempt`() {
+  @Test func `several Events may expire with their lease in one revision`() {
     let (one, other) = (object(.event, "x"), object(.event, "y"))
     #expect(violation(step(one, nil), step(other, nil)) == nil)
     #expect(violation(step(nil, one), step(nil, other)) == "two objects of events change at once")
   }
 
-  @Test func `quotas that are charged for one object are exempt`() {
+  @Test func `several quotas may be charged for one object in one revision`() {
     #expect(violation(step(nil, object(.pod, "x")), charge("a"), charge("b")) == nil)
     let changed = step(object(.pod, "x"), object(.pod, "x"))
     #expect(violation(charge("a"), changed, charge("b"), charge("c")) == nil)
   }
 
-  @Test func `quotas that change for any other reason are not exempt`() {
+  @Test func `several quotas must not change in one revision unless they are charged`() {
     let created = step(nil, object(.pod, "x"))
     let wrong = "two quotas change at once, and /registry/resourcequotas/v/b is not just charged"
     // No object that the quotas count was written.

@@ -56,7 +56,7 @@ import Testing
 }
 
 @Suite struct `Regression seeds` {
-  @Test func `a Recreate Deployment settles after it adopts a set of another size`() {
+  @Test func `a Recreate Deployment converges after it adopts a ReplicaSet of another size`() {
     #expect(ControlPlaneSimulation.run(seed: 973).violations == [])
   }
 

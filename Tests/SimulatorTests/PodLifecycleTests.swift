@@ -5,7 +5,7 @@ import Testing
   /// In seed 13 an init container fails when it runs again after a reboot, which once left the pod
   /// Pending.
   @Test(arguments: [1, 13])
-  func `every invariant holds, whichever effect a kill follows`(seed: UInt64) {
+  func `a pod keeps every invariant if a process is killed after any single effect`(seed: UInt64) {
     let report = PodLifecycleSimulation.run(seed: seed)
     #expect(report.violations == [])
     #expect(report.crashes > 10)

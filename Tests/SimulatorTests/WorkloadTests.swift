@@ -24,7 +24,7 @@ import Testing
     #expect(WorkloadSimulation.run(scenario: scenario, seed: 1) == report)
   }
 
-  @Test func `a pending pod's last reason does not count as a failure to settle`() {
+  @Test func `a late update of a pending pod's reason does not count as a failure to converge`() {
     #expect(WorkloadSimulation.run(scenario: PreemptionScenario.name, seed: 10691).violations == [])
   }
 

@@ -19,7 +19,7 @@ import Testing
     #expect(Rules.wording(file("Two folders.\nThe `old folder` flag.", at: "a.md")).count == 1)
   }
 
-  @Test func `the manifest's rows are read`() throws {
+  @Test func `the table of targets in the package manifest is parsed`() throws {
     let manifest = """
       Row("Base", "Base", .pure),
       Row("HTTP", "Protocols", .pure, ["Base"]),
@@ -37,11 +37,11 @@ import Testing
       ])
   }
 
-  @Test func `an import that is not in the target's row is a violation`() {
+  @Test func `an import that the package manifest does not list for the target is a violation`() {
     #expect(Rules.imports(file("public import Base\nimport WAL"), table: table).map(\.line) == [2])
   }
 
-  @Test func `a system import in a pure target is a violation`() {
+  @Test func `a system import in a target without I/O is a violation`() {
     #expect(Rules.imports(file("import Foundation"), table: table).count == 1)
     #expect(
       Rules.imports(file("import Glibc", at: "Sources/Base/Linux/A.swift"), table: table) == [])

@@ -19,7 +19,7 @@ import Testing
     (sources, tests, table) = try Self.tree.get()
   }
 
-  @Test func `the source tree was read`() {
+  @Test func `the style checks find the source files`() {
     #expect(sources.count > 10)
     #expect(tests.count > 3)
     #expect(table.contains { $0.name == "Raft" && $0.isPure && $0.imports == ["Base"] })
@@ -48,7 +48,7 @@ import Testing
     #expect(found.subtracting(listed) == [])
   }
 
-  @Test func `imports agree with the manifest's table`() {
+  @Test func `imports match the dependencies in the package manifest`() {
     #expect(sources.flatMap { Rules.imports($0, table: table) } == [])
     #expect(Rules.unusedImports(sources, table: table) == [])
   }

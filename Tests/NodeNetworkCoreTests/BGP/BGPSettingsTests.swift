@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct `BGP peers` {
   @Test(arguments: ["192.0.2.1=1", "fd00::1=4294967294"])
-  func `a peer is printed as it was parsed`(text: String) {
+  func `a BGP peer is printed as it was parsed`(text: String) {
     #expect(BGPPeer(text)?.description == text)
   }
 

@@ -19,7 +19,7 @@ import Testing
     #expect(server.answers.count == 52 && server.reported.count == 1)
   }
 
-  @Test func `more pods cannot use up the reserve of another namespace`() {
+  @Test func `many pods of one namespace cannot use up the queries reserved for another`() {
     for number in 0..<2000 {
       server.send(Question(name("\(number).a"), .a), from: 10 + number % 100, in: "a")
     }

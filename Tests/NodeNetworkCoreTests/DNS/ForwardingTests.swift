@@ -69,7 +69,7 @@ import Testing
     #expect(server.attempts.isEmpty && server.answers == [Answer(.serverFailure)])
   }
 
-  @Test func `identical queries share one upstream request, and the waiters are limited`() {
+  @Test func `identical queries share one upstream request, and waiting queries are limited`() {
     let server = ServerUnderTest()
     for pod in 0..<3 { server.send(Question(shop, .a), from: pod) }
     #expect(server.attempts.count == 1)

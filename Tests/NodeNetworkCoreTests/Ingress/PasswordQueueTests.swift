@@ -11,7 +11,7 @@ import Testing
     return Queue.PasswordCheck(namespace: namespace, hash: hash, password: Bytes("\(password)"))
   }
 
-  @Test func `a check waits for at most one check of a busy namespace`() throws {
+  @Test func `a password check waits for at most one check of a busy namespace`() throws {
     var queue = Queue()
     var accepted = 0
     for number in 0..<1000 where queue.add(try check("a", number), for: number) { accepted += 1 }
@@ -23,7 +23,7 @@ import Testing
     #expect(queue.startNext()?.namespace == "b")
   }
 
-  @Test func `identical checks are computed once`() throws {
+  @Test func `identical password checks are computed once`() throws {
     var queue = Queue()
     for client in 0..<3 { _ = queue.add(try check("a", 7), for: client) }
     _ = queue.startNext()

@@ -117,7 +117,7 @@ private struct Segment {
   }
 
   @Test(arguments: [(["a"], "b"), (["b"], "a"), (["a", "b", "c"], "a")])
-  func `the store decides the holder if only heartbeats are lost`(
+  func `the store's record decides which node holds the IP if only heartbeats are lost`(
     partitioned: [String], holder: String
   ) {
     var segment = Segment("a", "b", "c")

@@ -59,7 +59,7 @@ import Testing
     #expect(watch(drain(at: 7)) == NetworkChangeBatch([], revision: 7, wantsAcknowledgement: true))
   }
 
-  @Test mutating func `the follower continues after a failed list and after an invalid record`() {
+  @Test mutating func `the watch continues after a failed list and after an invalid record`() {
     guard case .wake(let due) = step(.store(.completed(StoreCallID(1), .unknown))).last else {
       Issue.record("it does not plan another list")
       return

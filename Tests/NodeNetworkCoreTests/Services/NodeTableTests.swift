@@ -93,7 +93,7 @@ import Testing
     #expect(found.dropFirst(3) == ["192.0.2.1:30080/TCP 3.1", "192.0.2.9:30080/TCP 2.1"])
   }
 
-  @Test func `excluded Services and addresses get no row`() throws {
+  @Test func `excluded Services and addresses get no forwarding rule`() throws {
     let dns = service(at: "10.96.0.10", ports: "{port: 53}")
     let balanced = "\nstatus: {loadBalancer: {ingress: [{ip: 192.0.2.9}]}}"
     let restricted = "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]"

@@ -192,7 +192,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  mutating func `stopping deletes the report, and finishes with or without a store response`(
+  mutating func `a stopping proxy deletes its status key, and exits even without a store response`(
     responds: Bool
   ) throws {
     let grant = try #require(start().call)
