@@ -68,7 +68,7 @@ public enum Keelson {
     return Array(rest.prefix(depth)) + arguments[..<rest.startIndex] + rest.dropFirst(depth)
   }
 
-  /// Each command is declared in its own file, and is listed in `CommandGroup`.
+  /// All commands, including internal ones. A new command must be listed in `CommandGroup`.
   static let commands = CommandTable(
     program: "keelson", summary: Help.productSummary,
     rows: listedCommands.rows + CommandGroup.internalCommands + [.recordPID, .complete],

@@ -23,36 +23,28 @@ extension Command {
       "critical-grace-period", .duration, default: "10s",
       help: "maximum termination grace period for critical pods, which are stopped last")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        let shutdown = NodeShutdownRequest(
-          id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(),
-          graceSeconds: try values.graceSeconds("grace-period"),
-          criticalGraceSeconds: try values.graceSeconds("critical-grace-period"))
-        let files = try values.shutdownFiles()
-        try files.writeRequest(shutdown)
-        try await waitForShutdown(files, within: shutdown.timeMax, on: loop)
-        printOutput(
-          "All pods have stopped and their status is updated. The node rejects new pods "
-            + "until you reboot or run 'keelson node resume'.")
-        return 0
-      }
-    }
+  } runAsync: { values, loop in
+    let shutdown = NodeShutdownRequest(
+      id: Hex.zeroPadded(Machine.randomUInt64()), boot: try HostIdentity.bootID(),
+      graceSeconds: try values.graceSeconds("grace-period"),
+      criticalGraceSeconds: try values.graceSeconds("critical-grace-period"))
+    let files = try values.shutdownFiles()
+    try files.writeRequest(shutdown)
+    try await waitForShutdown(files, within: shutdown.timeMax, on: loop)
+    printOutput(
+      "All pods have stopped and their status is updated. The node rejects new pods "
+        + "until you reboot or run 'keelson node resume'.")
+    return 0
   }
 
   private static let nodeResume = Command(
     "resume", summary: "Cancel a shutdown so that the node accepts pods again."
   ) {
     nodeFlags("resume")
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { _ in
-        try values.shutdownFiles().cancelRequest()
-        printOutput("The shutdown is canceled. The node accepts pods again.")
-        return 0
-      }
-    }
+  } runAsync: { values, _ in
+    try values.shutdownFiles().cancelRequest()
+    printOutput("The shutdown is canceled. The node accepts pods again.")
+    return 0
   }
 
   private static func nodeFlags(_ verb: String) -> FlagSet {

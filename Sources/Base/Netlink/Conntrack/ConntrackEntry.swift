@@ -2,9 +2,9 @@ public import Base
 
 /// A conntrack entry. The flow keeps the address translation of its first packet.
 public struct ConntrackEntry: Equatable, Sendable {
-  /// The number of its IP protocol, such as 17 for UDP.
+  /// The flow's IP protocol number, such as 17 for UDP.
   public let transport: UInt8
-  /// The destination of its first packet, before any translation.
+  /// The destination of the flow's first packet, before any translation.
   public let destination: IPEndpoint
   /// The source of reply packets, which is the destination after translation.
   public let replySource: IPEndpoint
@@ -75,7 +75,7 @@ public struct ConntrackEntry: Equatable, Sendable {
     key = [original, fields[type: AttributeType.zone]].compactMap { $0 }
   }
 
-  /// Kernels before 5.8 return the flows of all protocols.
+  /// Returns the request that dumps one protocol's flows. Kernels before 5.8 ignore the filter.
   public static func listRequest(of transport: IPProtocol, family: IPFamily) -> NetlinkMessage {
     let number = NetlinkAttribute(AttributeType.transportNumber, number: transport.rawValue)
     let flags = NetlinkAttribute(AttributeType.filterOriginalFlags, number: comparesTransport)

@@ -42,12 +42,8 @@ public struct IPVSDestination: Hashable, Sendable {
     func requiredNumber(_ field: UInt16) throws(NetlinkError) -> UInt32 {
       try fields.requiredAttribute(field).number()
     }
-    guard
-      let family = IPFamily(
-        number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self))
-    else {
-      throw .malformed
-    }
+    let familyNumber = try fields.requiredAttribute(AttributeType.family).number(UInt16.self)
+    guard let family = IPFamily(number: familyNumber) else { throw .malformed }
     endpoint = try fields.endpoint(family, address: AttributeType.address, port: AttributeType.port)
     weight = try requiredNumber(AttributeType.weight)
     isTranslated = try requiredNumber(AttributeType.method) == Self.translationMethod

@@ -36,14 +36,14 @@ public struct IPVSRequestBuilder: Equatable, Sendable {
     Self.makeRequest(type, Self.getService, .dump) { _ in }
   }
 
-  /// The list is empty if the service does not exist.
+  /// Returns the request that dumps a service's destinations. A missing service has none.
   public func listDestinationsRequest(of key: IPVSService.Key) -> NetlinkMessage {
     Self.makeRequest(type, Self.getDestination, .dump) {
       $0.writeNested(IPVSService.attribute, key.write)
     }
   }
 
-  /// The kernel runs the commands in order, and continues after a failure.
+  /// Encodes the commands. The kernel runs them in order, and continues after a failure.
   public func encodeBatch(_ commands: ArraySlice<IPVSCommand>) -> NetlinkBatch {
     var batch = NetlinkBatch()
     for command in commands {

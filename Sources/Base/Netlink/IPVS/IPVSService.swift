@@ -73,9 +73,8 @@ public struct IPVSService: Equatable, Sendable {
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try IPVSRequestBuilder.fields(of: message).requiredAttribute(Self.attribute)
       .nestedAttributes()
-    guard
-      let family = IPFamily(
-        number: try fields.requiredAttribute(AttributeType.family).number(UInt16.self)),
+    let familyNumber = try fields.requiredAttribute(AttributeType.family).number(UInt16.self)
+    guard let family = IPFamily(number: familyNumber),
       let number = try fields[type: AttributeType.transport]?.number(UInt16.self),
       let transport = UInt8(exactly: number).flatMap(IPProtocol.init(rawValue:))
     else { return nil }

@@ -80,11 +80,9 @@ public struct NFTElement: Hashable, Sendable {
     let items = try message.nftFields()[type: AttributeType.listElements]?.nestedAttributes() ?? []
     return try items.map { item throws(NetlinkError) in
       let fields = try item.nestedAttributes()
-      guard let key = fields[type: AttributeType.key] else { throw .malformed }
-      guard let value = fields[type: AttributeType.value] else {
-        return NFTElement(try NFTTuple(key))
-      }
-      return NFTElement(try NFTTuple(key), try NFTTuple(value))
+      let key = try NFTTuple(fields.requiredAttribute(AttributeType.key))
+      guard let value = fields[type: AttributeType.value] else { return NFTElement(key) }
+      return NFTElement(key, try NFTTuple(value))
     }
   }
 

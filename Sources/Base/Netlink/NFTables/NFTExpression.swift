@@ -28,7 +28,8 @@ struct NFTExpression {
     .init(type, nesting: [.init(NetlinkAttribute.plainData, bytes: Bytes(bytes))])
   }
 
-  private static func bytes(of number: some FixedWidthInteger) -> [UInt8] {
+  /// Returns a number's bytes in little-endian order.
+  static func bytes(of number: some FixedWidthInteger) -> [UInt8] {
     (0..<number.bitWidth / 8).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
   }
 

@@ -40,8 +40,7 @@ public enum NFTQuery {
   }
 
   public static func generation(in reply: NetlinkMessage) throws(NetlinkError) -> UInt32 {
-    guard let field = try reply.nftFields()[type: generationField] else { throw .malformed }
-    return try field.bigEndianUInt32()
+    try reply.nftFields().requiredAttribute(generationField).bigEndianUInt32()
   }
 
   private static func makeRequest(

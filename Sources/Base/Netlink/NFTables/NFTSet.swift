@@ -61,10 +61,8 @@ public struct NFTSet: Hashable, Sendable {
       fields.append(.init(AttributeType.valueLength, word: 4 * value.registerCount(family)))
     }
     if let capacity {
-      fields.append(
-        .init(
-          AttributeType.description, nesting: [.init(AttributeType.descriptionSize, word: capacity)]
-        ))
+      let size = NetlinkAttribute(AttributeType.descriptionSize, word: capacity)
+      fields.append(.init(AttributeType.description, nesting: [size]))
     }
     return fields + [.init(AttributeType.flags, word: flags)]
   }

@@ -31,7 +31,7 @@ enum NFTTypeMetadata {
     let (valueOrder, keyExpression, valueExpression): (UInt8, UInt8, UInt8) = (1, 3, 4)
     let bigEndian: UInt32 = 2
     guard (set.key + set.value).contains(where: { dataType(of: $0, family) == .integer }) else {
-      return Bytes(encodeTLV(valueOrder, bytes(of: bigEndian)))
+      return Bytes(encodeTLV(valueOrder, NFTExpression.bytes(of: bigEndian)))
     }
     let value =
       set.value.isEmpty ? [] : encodeTLV(valueExpression, encodeExpression(for: set.value, family))
@@ -60,13 +60,13 @@ enum NFTTypeMetadata {
         case .transport: (.meta, [NFTExpression.MetaKey.transport.rawValue])
         case .randomNumber(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])
         }
-      return encodeExpression(kind, arguments.map(bytes))
+      return encodeExpression(kind, arguments.map(NFTExpression.bytes))
     }
     return parts.count == 1 ? parts[0] : encodeExpression(.concatenation, parts)
   }
 
   private static func encodeExpression(_ kind: ExpressionKind, _ arguments: [[UInt8]]) -> [UInt8] {
-    encodeIndexedTLVs([bytes(of: kind.rawValue), encodeIndexedTLVs(arguments)])
+    encodeIndexedTLVs([NFTExpression.bytes(of: kind.rawValue), encodeIndexedTLVs(arguments)])
   }
 
   private static func encodeIndexedTLVs(_ values: [[UInt8]]) -> [UInt8] {
@@ -75,9 +75,5 @@ enum NFTTypeMetadata {
 
   private static func encodeTLV(_ type: UInt8, _ value: [UInt8]) -> [UInt8] {
     [type, UInt8(value.count)] + value
-  }
-
-  private static func bytes(of number: UInt32) -> [UInt8] {
-    (0..<4).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
   }
 }

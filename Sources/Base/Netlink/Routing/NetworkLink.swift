@@ -44,8 +44,7 @@ public struct NetworkLink: Equatable, Sendable {
   /// Decodes the reply to `getRequest`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
-    guard let mtu = fields[type: AttributeType.mtu] else { throw .malformed }
-    self.mtu = try mtu.number()
+    mtu = try fields.requiredAttribute(AttributeType.mtu).number()
     index = try message.payload.number(at: 4)
     isUp = try message.payload.number(UInt32.self, at: 8) & Self.upFlag != 0
     hardwareAddress = fields[type: AttributeType.hardwareAddress]?.value.array ?? []

@@ -48,7 +48,7 @@ public final class BGPSpeaker {
     synchronizeBIRD()
   }
 
-  /// BIRD keeps running, and the next proxy reuses it.
+  /// Stops updating BIRD. It keeps running, and the next proxy process reuses it.
   func close() { isClosed = true }
 
   private func scheduleCheck() {

@@ -28,7 +28,7 @@ struct BIRDProcess: Sendable {
   /// Starts or reconfigures the process if necessary. Returns the state of its sessions.
   mutating func synchronize(_ configuration: BIRDConfiguration) -> BGPSessions {
     do {
-      if case .failure = Result(catching: { try sendCommand("show status") }) {
+      if (try? sendCommand("show status")) == nil {
         try killAndRemoveFiles()
         try write(configuration)
         try start()
@@ -72,26 +72,27 @@ struct BIRDProcess: Sendable {
 
   private func sendCommand(_ command: String) throws -> String {
     let connection = try Socket.connect(toPath: socket)
-    var response = ""
-    // The first response is a greeting.
-    for isGreeting in [true, false] {
-      if !isGreeting { try connection.descriptor.write(Bytes(command + "\n")) }
-      response = ""
+    func readResponse() throws -> String {
+      var response = ""
       while try !Self.isResponseComplete(response) {
         try ExternalDaemon.awaitReadable(connection.rawValue)
         let part = try connection.descriptor.read(16 << 10)
         guard !part.isEmpty else { throw Errno.connectionReset }
         response += part.text
       }
+      return response
     }
-    return response
+    // The first response is a greeting.
+    _ = try readResponse()
+    try connection.descriptor.write(Bytes(command + "\n"))
+    return try readResponse()
   }
 
   /// A response ends with a line that has a four-digit code and a space. Codes from 8000 are
   /// errors.
   private static func isResponseComplete(_ response: String) throws -> Bool {
     guard response.utf8.last == UInt8(ascii: "\n"),
-      let line = response.split(byte: "\n").last(where: { !$0.isEmpty }),
+      let line = response.split(byte: "\n").last,
       let code = UInt16(line.prefix(4)), line.dropFirst(4).first == " "
     else { return false }
     guard code < 8000 else { throw Failure("bird reported: \(line.dropFirst(5))") }

@@ -76,10 +76,8 @@ final class DNSListener {
 
   private func hasCapacity(for client: DNSClient) -> Bool {
     let others = streams.values.lazy.map(\.client)
-    guard
-      others.count(where: { $0.endpoint.address == client.endpoint.address })
-        < Self.streamsPerClientMax
-    else { return false }
+    let ownCount = others.count { $0.endpoint.address == client.endpoint.address }
+    guard ownCount < Self.streamsPerClientMax else { return false }
     return streams.count < Self.streamsMax
       || streams.count < 2 * Self.streamsMax
         && others.count { $0.owner == client.owner } < Self.reservedStreams

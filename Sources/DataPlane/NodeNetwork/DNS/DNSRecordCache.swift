@@ -20,7 +20,7 @@ final class DNSRecordCache {
     case throttled(LoopTimer)
   }
 
-  /// Each write replaces the entire file.
+  /// The minimum time between writes, each of which replaces the entire file.
   private static let writeInterval = Duration.seconds(5)
 
   init(
@@ -59,8 +59,7 @@ final class DNSRecordCache {
 
   private func finishWriting() {
     _ = loop.run(atMost: Self.writeInterval) { if case .writing = phase { false } else { true } }
-    guard case .throttled(let timer) = phase else { return }
-    loop.cancel(timer)
+    if case .throttled(let timer) = phase { loop.cancel(timer) }
   }
 
   private func writeIfOutdated() {

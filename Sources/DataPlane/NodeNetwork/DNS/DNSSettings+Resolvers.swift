@@ -4,10 +4,10 @@ import Linux
 
 /// The resolv.conf files that a name server reads: the host's and the pods'.
 extension DNSSettings {
-  /// The limit is needed because a pod can write to its own resolv.conf.
+  /// The size limit of a resolv.conf. It is needed because a pod can write to its own.
   private static let resolverBytesMax = 16 << 10
 
-  /// Excludes this server, which the host may also list.
+  /// Returns the upstream servers, except this server, which the host may also list.
   func readUpstreams() -> [SocketAddress] {
     let all =
       switch upstreams {

@@ -21,7 +21,7 @@ public struct DNSSettings: Sendable {
   /// The directories that contain each pod's resolv.conf, in a file named after the pod's IP.
   public var resolverDirectories: [String] = []
   public var namespace: @Sendable (IPAddress) -> String? = { _ in nil }
-  /// Reports a pod whose namespace has exceeded its budget.
+  /// Reports the IP of a pod whose namespace has exceeded a query limit.
   public var reportExcess: @Sendable (IPAddress) throws(Errno) -> Void = { _ in }
 
   public enum UpstreamSource: Sendable {

@@ -49,7 +49,7 @@ struct ExternalDaemon: Sendable {
     try log.close()
     if exit == .exited(code: 0) { return nil }
     let lines = try Files.read(logFile).text.split(byte: "\n").map(String.init)
-    return lines.filter { !$0.isEmpty }.compactMap(reason).first ?? "exit code \(exit.shellCode)"
+    return lines.compactMap(reason).first ?? "exit code \(exit.shellCode)"
   }
 
   /// Returns the IDs of the program's processes whose arguments begin with `prefix`, oldest first.
@@ -64,7 +64,7 @@ struct ExternalDaemon: Sendable {
     return matching.sorted { $0.startTicks < $1.startTicks }.map(\.pid)
   }
 
-  /// After SIGKILL, waits for the process to exit.
+  /// Sends a signal to each process. After SIGKILL, also waits for the process to exit.
   static func send(_ signal: Signal, to pids: [Int32]) throws(Errno) {
     for pid in pids {
       do throws(Errno) {

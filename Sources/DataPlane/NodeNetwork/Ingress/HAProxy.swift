@@ -11,8 +11,8 @@ struct HAProxy: Sendable {
 
   static let portsFile = "ports"
   private static let daemon = ExternalDaemon(name: "haproxy", package: "haproxy")
-  /// Each replaced process runs until its last connection closes, which may never happen with
-  /// WebSockets.
+  /// The maximum number of old processes that keep draining after reloads. With WebSockets, their
+  /// last connection may never close.
   private static let replacedProcessesMax = 64
 
   /// Refers to the haproxy processes of this thread's network namespace.

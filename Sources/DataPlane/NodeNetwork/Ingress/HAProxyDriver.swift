@@ -75,7 +75,7 @@ struct HAProxyDriver: Sendable {
     return faults.merging(invalid, uniquingKeysWith: +)
   }
 
-  /// haproxy validates the patterns, because it is the one that matches them.
+  /// Asks haproxy which path patterns are invalid, because haproxy itself compiles them.
   private func findInvalidPatterns() throws -> [String: [IngressFault]] {
     var faults: [String: [IngressFault]] = [:]
     for line in try haproxy.executeAdminCommand(HAProxyFiles.patternsCommand).split(byte: "\n") {

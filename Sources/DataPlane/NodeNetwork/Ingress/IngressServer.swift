@@ -25,7 +25,7 @@ public final class IngressServer {
   /// The most recently requested records, and the faults from the last successful update.
   private var records: [String: IngressRecord] = [:]
   private var faults: [String: [IngressFault]] = [:]
-  /// It runs only while the node has Ingresses.
+  /// The health check timer, which runs only while the node has Ingresses.
   private var checkTimer: RepeatingTimer?
   private var isProbing = false
 
@@ -38,9 +38,8 @@ public final class IngressServer {
     onRevisionApplied: @escaping (Int64) -> Void
   ) throws(Errno) {
     let host = CoreHost(IngressCore(node: node, entropy: Machine.randomUInt64()), on: loop)
-    (self.loop, self.logger, self.host, self.onRevisionApplied) = (
-      loop, logger, host, onRevisionApplied
-    )
+    (self.loop, self.logger, self.host) = (loop, logger, host)
+    self.onRevisionApplied = onRevisionApplied
     caller = StoreEffectExecutor(client: client, logger: logger) { host.enqueue(.store($0)) }
     worker = try WorkerPool(threads: 1)
     let haproxy = try HAProxy()
@@ -65,7 +64,7 @@ public final class IngressServer {
 
   public func apply(_ batch: NetworkChangeBatch) { host.enqueue(.batch(batch)) }
 
-  /// haproxy keeps serving, and the next proxy takes it over.
+  /// Stops managing haproxy. It keeps serving, and the next proxy process takes it over.
   public func close() {
     host.close()
     caller.close()

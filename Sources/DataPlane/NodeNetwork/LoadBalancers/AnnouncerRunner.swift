@@ -30,7 +30,7 @@ final class AnnouncerRunner {
     host.enqueue(.records(records))
   }
 
-  /// The node's report is not deleted; it expires with its lease.
+  /// Stops announcing. The node's status key is not deleted; it expires with its lease.
   func close() {
     host.close()
     caller.close()

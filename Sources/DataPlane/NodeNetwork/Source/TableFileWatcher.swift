@@ -32,10 +32,7 @@ final class TableFileWatcher {
     }
   }
 
-  func close() {
-    watch?.close()
-    watch = nil
-  }
+  func close() { watch.take()?.close() }
 
   private func directoryChanged(_ changes: [DirectoryWatchSource.Change]) {
     let name = path.split(byte: "/").last ?? ""

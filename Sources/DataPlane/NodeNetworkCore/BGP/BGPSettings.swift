@@ -7,8 +7,7 @@ public struct BGPPeer: Hashable, Sendable, CustomStringConvertible {
 
   /// Parses `ADDRESS=AS`.
   public init?(_ text: String) {
-    let parts = text.utf8.split(separator: UInt8(ascii: "="), omittingEmptySubsequences: false)
-      .map { String(decoding: $0, as: UTF8.self) }
+    let parts = text.split(byte: "=", omittingEmptySubsequences: false).map(String.init)
     guard parts.count == 2, let address = IPAddress(parts[0]), address.isUnicast,
       let number = BGPSettings.parseASNumber(parts[1])
     else { return nil }
@@ -34,7 +33,7 @@ public struct BGPSettings: Hashable, Sendable {
 
   public var isEnabled: Bool { !peers.isEmpty }
 
-  /// The numbers 0, 23456 and 4294967295 are reserved (RFC 7607, 6793, 7300).
+  /// Returns nil for the reserved AS numbers 0, 23456 and 4294967295 (RFC 7607, 6793, 7300).
   public static func parseASNumber(_ text: String) -> UInt32? {
     guard let number = UInt32(text), ![0, 23456, UInt32.max].contains(number) else { return nil }
     return number

@@ -47,8 +47,7 @@ public struct BIRDConfiguration: Equatable, Sendable {
   public func parseSessions(inProtocols response: String) -> BGPSessions {
     // A line begins with a reply code and a hyphen, or with a space.
     let rows = response.split(byte: "\n").map { line in
-      String(line.drop { $0.isNumber || $0 == "-" }).split(byte: " ").filter { !$0.isEmpty }
-        .map(String.init)
+      line.drop { $0.isNumber || $0 == "-" }.split(byte: " ").map(String.init)
     }
     var sessions = BGPSessions()
     for peer in settings.peers {
@@ -72,7 +71,8 @@ public struct BIRDConfiguration: Equatable, Sendable {
     nodeAddresses[0].ipv4 ?? IPv4Address(bits: CRC32C.checksum(Bytes(nodeAddresses[0].octets)) | 1)
   }
 
-  /// The name depends only on the address, so adding a peer does not restart other sessions.
+  /// Returns the peer's protocol name in BIRD. It depends only on the address, so adding a peer
+  /// does not restart other sessions.
   private static func protocolName(of peer: BGPPeer) -> String {
     "peer_" + peer.address.octets.map { String($0, radix: 16) }.joined(separator: "_")
   }

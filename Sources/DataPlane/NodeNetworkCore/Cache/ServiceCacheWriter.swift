@@ -22,8 +22,7 @@ public struct ServiceCacheWriter: Sendable {
   }
 
   static let bootKey = Bytes("boot")
-  /// The key prefix of a pod entry. It is followed by a pod IP, and the value is the UID of the
-  /// pod.
+  /// The prefix of the entries that map a pod IP to the pod's UID.
   static let podPrefix = Bytes("pod/")
   private static let appendableBytesMin = 256 << 10
 

@@ -33,7 +33,7 @@ public struct DNSRequest: Hashable, Sendable {
   /// The lookup whose answer is needed next.
   private(set) var lookup: DNSLookup
   private var aliases: [ResourceRecord] = []
-  private var searchNames: ArraySlice<DomainName> = []
+  var searchNames: ArraySlice<DomainName> = []
   /// The answer to the original question. Set when search list expansion starts.
   private var originalAnswer: Answer?
   private var isAuthoritative = false
@@ -50,10 +50,6 @@ public struct DNSRequest: Hashable, Sendable {
     lookup = DNSLookup(
       question: question, wantsSignatures: query.edns?.wantsSignatures ?? false,
       disablesChecking: query.flags.contains(.checkingDisabled))
-  }
-
-  mutating func setSearchNames(_ searchNames: [DomainName]) {
-    self.searchNames = searchNames[...]
   }
 
   /// Applies the zone's answer to `lookup`. Returns the final answer, or nil if another lookup is
@@ -102,8 +98,8 @@ public struct DNSRequest: Hashable, Sendable {
     return .respond(response, bytesMax: bytesMax, to: client)
   }
 
-  /// After a failure, or a name without addresses, glibc continues the search and musl does not.
-  /// The client then gets the original answer and searches by itself.
+  /// Whether every C library would end its search at this answer. After a failure, or a name
+  /// without addresses, glibc continues and musl does not, so the client must search by itself.
   private func endsSearch(_ answer: Answer) -> Bool {
     answer.code == .noError
       && (searchNames.isEmpty || answer.records.contains { $0.type == question.type })

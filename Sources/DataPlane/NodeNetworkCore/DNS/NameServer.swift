@@ -32,7 +32,7 @@ public struct NameServer {
     /// Read the resolv.conf of the pod that has sent the request.
     case readResolver(DNSRequest)
     case forward(UpstreamAttempt)
-    /// Report that the namespace of the pod with this address has exceeded a budget.
+    /// Report that the namespace of the pod with this address has exceeded a query limit.
     case reportExcess(IPAddress)
     case count(CounterEvent)
     case log(LogMessage)
@@ -71,8 +71,8 @@ public struct NameServer {
       continueResolving(request, at: now, into: &effects)
     case .resolverRead(var request, let resolver):
       let (name, client) = (request.question.name, request.client.endpoint.address)
-      request.setSearchNames(
-        expansion.remainingSearchNames(after: name, of: client, resolver: resolver, at: now))
+      request.searchNames =
+        expansion.remainingSearchNames(after: name, of: client, resolver: resolver, at: now)[...]
       continueResolving(request, at: now, into: &effects)
     case .attemptEnded(let attempt, let outcome):
       guard let completed = forwarder.finishAttempt(attempt, outcome, at: now, into: &effects)
@@ -94,10 +94,9 @@ public struct NameServer {
   private mutating func reportRateLimitExceeded(
     of client: DNSClient, at now: Instant, into effects: inout [Effect]
   ) {
-    guard let namespace = client.namespace, reports.tryAcquire(for: namespace, at: now) else {
-      return
+    if let namespace = client.namespace, reports.tryAcquire(for: namespace, at: now) {
+      effects.append(.reportExcess(client.endpoint.address))
     }
-    effects.append(.reportExcess(client.endpoint.address))
   }
 
   /// Parses and validates a query. Returns nil if it is ignored or rejected with an error response.

@@ -29,11 +29,10 @@ public struct BackendChecks: Sendable {
   {
     let earlier = exchange(&errors, with: [:])
     for line in statistics.split(byte: "\n") {
-      let columns = line.utf8.split(separator: 44, maxSplits: 17, omittingEmptySubsequences: false)
-        .map { String(decoding: $0, as: UTF8.self) }
+      let columns = line.split(byte: ",", maxSplits: 17, omittingEmptySubsequences: false)
       guard columns.count > 17 else { continue }
       // These columns are `econ`, `wretr` and `wredis`.
-      errors[columns[0]] = [13, 15, 16].reduce(0) { $0 &+ (Int(columns[$1]) ?? 0) }
+      errors[String(columns[0])] = [13, 15, 16].reduce(0) { $0 &+ (Int(columns[$1]) ?? 0) }
     }
     // Compare the counts for any change, because a reload resets them.
     let suspects = endpoints.filter { backend, servers in
@@ -48,7 +47,7 @@ public struct BackendChecks: Sendable {
       })
   }
 
-  /// Each tested endpoint has the reason for its failure, or nil.
+  /// Records the connection tests. Each endpoint is paired with its error, or nil if it connected.
   public mutating func recordResults(_ results: [IngressRoute.Backend: [(IPEndpoint, String?)]]) {
     let earlier = exchange(&failures, with: [:])
     for (backend, tests) in results where tests.allSatisfy({ $1 != nil }) {

@@ -14,9 +14,9 @@ public struct HAProxyFiles {
   public static let fallbackCertificate = "fallback.pem"
   /// haproxy uses this directory as its root. It contains only sockets.
   public static let jail = "jail"
-  /// The socket to which the script sends password checks.
+  /// The socket to which haproxy's Lua script sends password checks.
   public static let proxySocket = "\(jail)/proxy.sock"
-  /// The command that prints a record's name and a message for each invalid pattern.
+  /// The admin command that prints the Ingress record and an error for each invalid path pattern.
   public static let patternsCommand = "show invalid-patterns"
   public static let socketVariable = "ADMIN_SOCKET"
   /// The maximum number of hosts that are excluded from a wildcard certificate. This many names of
@@ -202,7 +202,7 @@ public struct HAProxyFiles {
 
   // MARK: - The lists
 
-  /// The hosts whose requests do not need the script.
+  /// The map of the hosts that haproxy routes without the Lua script.
   private var hosts: String {
     table.directHosts.map { "\($0.listener)/\($0.host) \($0.backend.name)\n" }.joined()
   }

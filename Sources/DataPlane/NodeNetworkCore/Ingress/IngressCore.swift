@@ -19,7 +19,7 @@ public struct IngressCore: Core, Sendable {
   private var accepted: (records: [String: IngressRecord], revision: Int64) = ([:], 0)
   private var reloads = NamespaceRateLimiter(interval: .seconds(5), burst: 32)
   private var endpoints = EndpointIndex()
-  /// The revision of the last batch; nil before the first.
+  /// The store revision of the last `NetworkChangeBatch`; nil before the first.
   private var networkRevision: Int64?
   private var reportedRevision: Int64 = 0
   private var due: Instant?
@@ -57,7 +57,7 @@ public struct IngressCore: Core, Sendable {
     case log(LogMessage)
   }
 
-  /// The delay keeps a crash-looping haproxy from using an entire CPU.
+  /// The delay before haproxy is restarted, so that a crash loop does not use an entire CPU.
   private static let restartDelay = Duration.milliseconds(100)
   private static let portRetryInterval = Duration.seconds(5)
   private static let overloadReportDuration = Duration.seconds(60)

@@ -3,7 +3,7 @@ import JSON
 
 /// Writes data as a Lua table. Strings escape every byte except letters, digits and `-._/*`.
 enum LuaLiteral {
-  /// Routes nest less deeply, and Lua fails at 200 levels.
+  /// The maximum nesting depth. It is enough for routes, and far below Lua's limit of 200.
   private static let depthMax = 12
 
   static func text(of value: JSONValue, depth: Int = 0) -> String {

@@ -2,7 +2,7 @@ import Base
 public import NetworkModel
 import Objects
 
-/// The merged records of one node. haproxy is reloaded only when this value changes.
+/// The merged Ingress records of one node. haproxy is reloaded only when this value changes.
 public struct RouteTable: Equatable, Sendable {
   let ports: IngressRecord.ListenPorts
   private(set) var owners: [String: OwnerSettings] = [:]

@@ -1,6 +1,6 @@
 import NetworkModel
 
-/// Decides whether this node announces one address for which it is listed.
+/// Decides whether this node announces a load balancer IP whose `BalancerRecord` lists the node.
 ///
 ///     standby --it is listed first and no node has taken over, or the holder times out--> holder
 ///        ^                                                                                  |

@@ -22,8 +22,8 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
   private var random: PRNG
 
   static let interval = Duration.milliseconds(125)
-  /// The timeout is longer than a store leader election plus the client's failover to another
-  /// member.
+  /// The time after which the store counts as unreachable. It is longer than a leader election plus
+  /// the client's failover to another member.
   private static let storeTimeout = Duration.seconds(15)
 
   public struct Link: Hashable, Sendable {
@@ -115,16 +115,16 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
   }
 
   private mutating func updateBindings(_ effects: inout [Effect]) {
-    let previous = (posts: bindings, watches: elections)
+    let previous = (bindings: bindings, elections: elections)
     (bindings, elections) = ([], [:])
     for (address, record) in records.sorted(by: { $0.key < $1.key }) {
       guard record.nodes.contains(node), let link = link(for: address) else { continue }
       bindings.append(AddressBinding(address: address, link: link))
       elections[address] =
-        previous.watches[address] ?? AnnouncerElection(node: node, record: record)
+        previous.elections[address] ?? AnnouncerElection(node: node, record: record)
       elections[address]?.record = record
     }
-    if bindings != previous.posts { effects.append(.listen(bindings)) }
+    if bindings != previous.bindings { effects.append(.listen(bindings)) }
   }
 
   private func link(for address: IPAddress) -> Link? {
@@ -141,8 +141,7 @@ public struct LoadBalancerAnnouncer: Core, Sendable {
     guard held != reporter.report.held else { return false }
     for address in Set(held.keys).symmetricDifference(reporter.report.held.keys).sorted() {
       let text = "\(held[address] == nil ? "stopped" : "started") announcing a load balancer IP"
-      effects.append(
-        .log(LogMessage(isWarning: false, text: text, fields: [["address", "\(address)"]])))
+      effects.append(.log(LogMessage(text: text, fields: [["address", "\(address)"]])))
     }
     reporter.report.held = held
     return true

@@ -84,7 +84,7 @@ public struct PolicyCore: Core, Sendable {
     var parsed: PolicyPod?
   }
 
-  /// How long pods wait for the first list. It is longer than a store leader election.
+  /// How long pods wait for the policies to load. It is longer than a store leader election.
   private static let listTimeout = Duration.seconds(3)
 
   /// `nameServers` are the addresses on which this node's DNS server listens.
@@ -133,7 +133,7 @@ public struct PolicyCore: Core, Sendable {
       usesCache = true
       text = "the store is not responding; using the disk cache of network policies"
     }
-    effects.append(.log(LogMessage(isWarning: true, text: text, fields: [])))
+    effects.append(.log(LogMessage(isWarning: true, text: text)))
   }
 
   // MARK: - Events

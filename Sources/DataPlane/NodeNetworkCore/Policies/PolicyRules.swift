@@ -56,8 +56,8 @@ struct PolicyRules: Sendable {
     NFTSet("port/\(transport)/\(name)", key: [.destinationAddress, .destinationPort])
   }
 
-  /// Ports get a separate chain, so that the number of rules is peers plus ports, not peers times
-  /// ports.
+  /// Returns the nftables rules for one policy rule. Its ports get a separate chain, so that the
+  /// number of rules is peers plus ports, not peers times ports.
   private mutating func addRule(
     _ rule: NetworkPolicy.Rule, named name: String, _ field: NFTField
   ) -> [NFTRule] {

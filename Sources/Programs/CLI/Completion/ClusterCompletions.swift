@@ -59,7 +59,8 @@ struct ClusterCompletions: Sendable {
     return try ImageDirectory(cluster.images).readCatalog().images.flatMap(\.tags).sorted()
   }
 
-  /// Reads one key for each name, so that a directory of a million keys costs no more than one key.
+  /// Returns the path segments that follow the key prefix. Only one key is read for each segment,
+  /// even if a million keys share it.
   private func names(below prefix: Bytes, _ client: StoreClient) async throws -> [String] {
     let keyPrefix = prefix.array + Array(typed.utf8)
     var request = RangeRequest(

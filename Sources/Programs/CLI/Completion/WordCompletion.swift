@@ -101,7 +101,7 @@ enum WordCompletion {
     }
   }
 
-  /// Objects are named as `KIND NAME...` or as `KIND/NAME...`.
+  /// Completes an operand of the form `KIND NAME...` or `KIND/NAME...`.
   private static func completeObject(_ typed: String, _ arguments: PartialArguments)
     -> WordCompletion
   {

@@ -117,14 +117,11 @@ extension Command {
       flags.declareAPIAccessFlags()
       return flags
     } run: { flags, arguments in
-      runCommand(
-        flags,
+      let words =
         operands.contains("COMMAND") ? insertingFlagTerminator(flags, in: arguments) : arguments
-      ) { values in
-        runOnEventLoop { loop in
-          try await run(ComposeInvocation(values: values, loop: loop))
-          return 0
-        }
+      return runAsyncCommand(flags, words) { values, loop in
+        try await run(ComposeInvocation(values: values, loop: loop))
+        return 0
       }
     }
   }

@@ -74,7 +74,7 @@ extension ComposeInvocation {
     }
   }
 
-  /// Returns the container's exit code.
+  /// Attaches to the container of a one-off service, and returns the container's exit code.
   private func attach(to service: [String], by access: ProjectClient) async throws -> Int32 {
     guard let workload = try await access.workloads(service).first,
       let container = workload.containers.first
@@ -121,9 +121,7 @@ extension ComposeInvocation {
   /// are none.
   func runningContainers(_ service: String, by access: ProjectClient) async throws -> [Container] {
     let all = try await access.workloads([KubernetesNames.dnsLabel(service)]).flatMap(\.containers)
-      .filter {
-        $0.isRunning && !$0.isTerminating
-      }
+      .filter { $0.isRunning && !$0.isTerminating }
     let index = values.integer("index")
     let selected = all.enumerated().filter { index == 0 || index == $0.offset + 1 }.map(\.element)
     guard !selected.isEmpty else {

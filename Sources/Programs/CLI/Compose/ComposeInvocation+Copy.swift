@@ -7,7 +7,7 @@ import Objects
 
 /// `compose cp`. The same two scripts run on this host and in the container.
 extension ComposeInvocation {
-  /// Writes an archive of `$1/$2`.
+  /// A shell script that writes a tar archive of `$1/$2` to standard output.
   private static let pack = #"cd -- "$1" && exec tar -c$3f - "./$2""#
 
   /// Extracts the entry `$2` by the rules of `docker cp`, with the tar flags `$3`. It is extracted
@@ -102,9 +102,7 @@ private final class TemporaryArchive: Sendable {
   {
     let command = try RemoteCommand(client: access.client, hasInput: false, hasTerminal: false)
     command.output = { [self] bytes throws(Errno) in try file.write(bytes) }
-    try checkExitCode(
-      await command.run(
-        Self.rootExecArguments(arguments, in: container), in: access.path(of: container)))
+    try await runAsRoot(command, arguments, in: container, by: access)
   }
 
   func sendArchive(to arguments: [String], in container: Container, by access: ProjectClient)
@@ -113,16 +111,16 @@ private final class TemporaryArchive: Sendable {
     let command = try RemoteCommand(client: access.client, hasInput: true, hasTerminal: false)
     let reader = try Files.open(file.procPath, .read)
     command.input = { () throws(Errno) in try reader.read(64 << 10) }
-    try checkExitCode(
-      await command.run(
-        Self.rootExecArguments(arguments, in: container), in: access.path(of: container)))
+    try await runAsRoot(command, arguments, in: container, by: access)
   }
 
-  private static func rootExecArguments(_ arguments: [String], in container: Container) -> [String]
-  {
+  private func runAsRoot(
+    _ command: RemoteCommand, _ arguments: [String], in container: Container,
+    by access: ProjectClient
+  ) async throws {
     var exec = ContainerControl.ExecOptions(arguments)
     exec.user = container.allowsAnyUser ? "0" : nil
-    return exec.arguments
+    try checkExitCode(await command.run(exec.arguments, in: access.path(of: container)))
   }
 
   private func checkExitCode(_ code: Int32) throws {

@@ -69,7 +69,7 @@ extension ComposeInvocation {
       removed.map(\.address.name), withAnonymousVolumes: values.boolean("volumes"))
   }
 
-  /// Warns about the containers that lose their files, which they would keep in Docker.
+  /// Warns about the containers that lose their files when stopped, unlike in Docker.
   private func warnBeforeStop(of workloads: [ServiceWorkload]) throws {
     for workload in workloads { try workload.checkStopPreservesVolumes() }
     for workload in workloads where workload.isActive && !workload.keepsFiles {
@@ -83,10 +83,8 @@ extension ComposeInvocation {
   ) {
     var loader = try makeLoader()
     let access = try await makeClientForWriting(to: loader.projectName())
-    let (workloads, declared) = (
-      try await access.workloads(services),
-      try loader.declarations()?.services.map(KubernetesNames.dnsLabel)
-    )
+    let workloads = try await access.workloads(services)
+    let declared = try loader.declarations()?.services.map(KubernetesNames.dnsLabel)
     for name in services
     where declared?.contains(name) != true
       && !workloads.contains(where: { $0.address.name == name })
@@ -94,12 +92,10 @@ extension ComposeInvocation {
       throw CommandError(
         "no such service: \(name)", advice: "list the services with `keelson compose ps`")
     }
-    return (
-      access,
-      workloads.filter {
-        !services.isEmpty
-          || ($0.isOneOff ? withOneOffs : declared?.contains($0.address.name) != false)
-      }
-    )
+    let selected = workloads.filter {
+      !services.isEmpty
+        || ($0.isOneOff ? withOneOffs : declared?.contains($0.address.name) != false)
+    }
+    return (access, selected)
   }
 }

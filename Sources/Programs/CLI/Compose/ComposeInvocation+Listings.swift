@@ -10,10 +10,10 @@ import Linux
 extension ComposeInvocation {
   func listContainers() async throws {
     let states = try values.repeatedValues("status") + filterValues(on: "status")
-    guard
-      states.allSatisfy(
-        ["created", "running", "restarting", "exited", "paused", "removing", "dead"].contains)
-    else { throw InvalidFlagError("--status: expected created, running, restarting or exited") }
+    let known = ["created", "running", "restarting", "exited", "paused", "removing", "dead"]
+    guard states.allSatisfy(known.contains) else {
+      throw InvalidFlagError("--status: expected created, running, restarting or exited")
+    }
     let rows = try await containerRows(of: services, by: makeProjectClient()).filter {
       states.isEmpty || states.contains($0["State"]?.string ?? "")
     }
@@ -47,10 +47,7 @@ extension ComposeInvocation {
   func printLogs() async throws {
     let access = try await makeProjectClient()
     var logs = makeProjectLogs(of: services, by: access)
-    logs.tailLines = UInt32(values.text("tail")).map { Int($0) }
-    guard logs.tailLines != nil || values.text("tail") == "all" else {
-      throw InvalidFlagError("--tail: expected a number of lines, or \"all\"")
-    }
+    logs.tailLines = try values.tailLineCount()
     logs.sinceTime = try values.givenText("since").map(Command.parseTime(since:))?.rfc3339
     let workloads = try await access.workloads(services)
     guard !workloads.isEmpty else {
@@ -116,7 +113,7 @@ extension ComposeInvocation {
     printOutput("\(port.address):\(port.published)")
   }
 
-  /// Reads `/proc`, because many images have no `ps`.
+  /// Prints the processes of each container. It reads `/proc`, because many images have no `ps`.
   func listProcesses() async throws {
     let script = #"""
       cd /proc; for pid in [0-9]*; do

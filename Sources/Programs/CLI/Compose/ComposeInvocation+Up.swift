@@ -33,7 +33,7 @@ extension ComposeInvocation {
     printTable(of: try await containerRows(of: started, by: access))
   }
 
-  /// Checks the cluster and provides the images, for `up` and `run`.
+  /// Checks the cluster, creates the namespace, and pulls or builds the images, for `up` and `run`.
   func prepareClusterAndImages(_ initial: ProjectTranslation, _ loader: ProjectLoader) async throws
     -> (ProjectClient, ComposeUpOperation)
   {
@@ -125,7 +125,7 @@ extension ComposeInvocation {
     return values.boolean("build") ? .all : .missing
   }
 
-  /// Docker accepts a plain number of seconds here.
+  /// Parses `--wait-timeout`, which may also be a plain number of seconds, as in Docker.
   func waitTimeout() throws(InvalidFlagError) -> Duration {
     let text = values.text("wait-timeout")
     guard let limit = Duration(goText: text) ?? Duration(goText: text + "s"), limit > .zero else {

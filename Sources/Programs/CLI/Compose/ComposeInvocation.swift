@@ -45,9 +45,8 @@ struct ComposeInvocation: Sendable {
     let access = try await makeClientForWriting(to: project.writtenName)
     try await access.createNamespace(for: ProjectTranslation(project))
     var options = ProjectClient.BuildOptions(environment: loader.environment)
-    (options.arguments, options.ignoresCache) = (
-      try values.parseAssignments("build-arg"), values.boolean("no-cache")
-    )
+    options.arguments = try values.parseAssignments("build-arg")
+    options.ignoresCache = values.boolean("no-cache")
     _ = try await (values.boolean("quiet") ? access.silent : access).build(
       project, .all, options: options
     ) {
@@ -140,7 +139,8 @@ struct ComposeInvocation: Sendable {
     return access
   }
 
-  /// Rejects the name of a stack, whose objects and volumes have the same labels as a project's.
+  /// Returns a client for the project. Throws if a Swarm stack uses the namespace, because its
+  /// objects and volumes have the same labels as a project's.
   func makeClientForWriting(to name: String) async throws -> ProjectClient {
     let access = try await makeProjectClient(to: name)
     let address = ObjectAddress("v1", "Namespace", name: access.name)

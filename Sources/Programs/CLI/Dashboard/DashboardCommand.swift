@@ -14,13 +14,9 @@ extension Command {
     var flags = FlagSet(command: "keelson dashboard")
     flags.declareAPIAccessFlags()
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        try await printDashboardLink(from: values.apiClient(loop: loop))
-        return 0
-      }
-    }
+  } runAsync: { values, loop in
+    try await printDashboardLink(from: values.apiClient(loop: loop))
+    return 0
   }
 }
 

@@ -6,8 +6,8 @@ import KubeClientCore
 import Objects
 import Transport
 
-/// Waits that are implemented as watches. `expectation` describes the awaited state for the timeout
-/// message.
+/// Methods that watch objects until a condition holds. `expectation` describes that condition for
+/// the timeout message.
 extension DemoSession {
   private static let timeoutSeconds = 45
 
@@ -40,9 +40,8 @@ extension DemoSession {
   )
     async throws -> JSONValue
   {
-    try await watch(
-      watchPath(kind, name), for: expectation, until: { $0.contains(where: condition) })[
-        0]
+    let path = watchPath(kind, name)
+    return try await watch(path, for: expectation, until: { $0.contains(where: condition) })[0]
   }
 
   func awaitDeletion(_ kind: Kind, _ name: String) async throws {

@@ -8,13 +8,13 @@ import Objects
 public struct DemoSession: Sendable {
   let client: APIClient
   let nodes: DemoNodes
-  /// The namespace name, which is also the name of the run's PriorityClass.
+  /// The name of the demo's namespace, and also of its PriorityClass.
   let namespace: String
   private let demonstration: String
   private let output: @Sendable (String) -> Void
   private let startTime = Machine.now()
 
-  /// Nothing is created yet. `output` prints a line.
+  /// Creates a session without contacting the cluster. `output` prints a line.
   public init(
     for demonstration: Demonstration, on nodes: DemoNodes, client: APIClient,
     output: @escaping @Sendable (String) -> Void
@@ -46,7 +46,7 @@ public struct DemoSession: Sendable {
     }
   }
 
-  /// Deletes the objects that the run created and waits for their deletion, unless `keeping`.
+  /// Deletes the demo's objects and waits for their deletion, unless `keeping` is true.
   public func cleanUp(keeping: Bool) async throws {
     let deletion = "delete namespace \(namespace)"
     guard !keeping else { return printStep("The namespace was kept. To delete it, run:", deletion) }

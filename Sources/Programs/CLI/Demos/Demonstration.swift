@@ -13,7 +13,7 @@ public struct Demonstration: Sendable {
   ]
 
   /// Runs the demo. Throws if the cluster does not behave as described, or if the task is
-  /// cancelled. Close the session afterwards in either case.
+  /// cancelled. Call `DemoSession.cleanUp` afterwards, even after an error.
   public func run(on session: DemoSession) async throws {
     try await session.createNamespace()
     try await script(session)

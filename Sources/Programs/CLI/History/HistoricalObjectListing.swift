@@ -19,9 +19,8 @@ struct HistoricalObjectListing {
     guard let point = values.givenText("at") else {
       throw InvalidFlagError("--at must not be empty")
     }
-    let (selector, targets) = (
-      try CommandKit.parseLabelSelector(values.text("selector")), try targets()
-    )
+    let selector = try CommandKit.parseLabelSelector(values.text("selector"))
+    let targets = try targets()
     var query = HistoryQuery(
       client: try values.historyClient(loop: loop),
       parameters: ["at": try HistoryQuery.normalizedTimeArgument(point)])

@@ -20,33 +20,29 @@ extension Command {
     flags.declare("purge", .boolean, help: "permanently erase the earlier versions of KIND/NAME")
     flags.declare("yes", letter: "y", .boolean, help: "with --purge: do not ask for confirmation")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        let filters = ["since", "until", "user", "limit"]
-        var query = try HistoryQuery(values, passing: filters, loop: loop)
-        if values.boolean("purge") {
-          guard query.isOfOneObject, !filters.contains(where: values.isGiven) else {
-            throw InvalidFlagError(
-              "--purge erases the whole history of one object; specify only KIND/NAME")
-          }
-          return try await purgeHistory(query, values)
-        }
-        let isOverview =
-          values.operands.isEmpty
-          && !["user", "output", "no-controllers"].contains(where: values.isGiven)
-        if isOverview || values.boolean("no-controllers") {
-          query.parameters["controllers"] = "false"
-        }
-        let showsFields = values.isGiven("diff") ? values.boolean("diff") : query.isOfOneObject
-        try values.show(
-          .changesReport(
-            await query.send(.changes), showsObjects: !query.isOfOneObject, showsFields: showsFields
-          ),
-          ifEmpty: "No changes found among the objects that you may read.")
-        return 0
+  } runAsync: { values, loop in
+    let filters = ["since", "until", "user", "limit"]
+    var query = try HistoryQuery(values, passing: filters, loop: loop)
+    if values.boolean("purge") {
+      guard query.isOfOneObject, !filters.contains(where: values.isGiven) else {
+        throw InvalidFlagError(
+          "--purge erases the whole history of one object; specify only KIND/NAME")
       }
+      return try await purgeHistory(query, values)
     }
+    let isOverview =
+      values.operands.isEmpty
+      && !["user", "output", "no-controllers"].contains(where: values.isGiven)
+    if isOverview || values.boolean("no-controllers") {
+      query.parameters["controllers"] = "false"
+    }
+    let showsFields = values.isGiven("diff") ? values.boolean("diff") : query.isOfOneObject
+    try values.show(
+      .changesReport(
+        await query.send(.changes), showsObjects: !query.isOfOneObject, showsFields: showsFields
+      ),
+      ifEmpty: "No changes found among the objects that you may read.")
+    return 0
   }
 
   static let diff = Command(
@@ -56,36 +52,28 @@ extension Command {
     flags.declare("from", .text, help: "the earlier point: \(HistoryQuery.pointHelp)")
     flags.declare("to", .text, help: "the later point (default: now)")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        guard values.isGiven("from") else {
-          throw InvalidFlagError(
-            "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'"
-          )
-        }
-        let query = try HistoryQuery(values, passing: ["from", "to"], loop: loop)
-        try values.show(
-          .diffReport(await query.send(.diff)),
-          ifEmpty: "No differences among the objects that you may read.")
-        return 0
-      }
+  } runAsync: { values, loop in
+    guard values.isGiven("from") else {
+      throw InvalidFlagError(
+        "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'"
+      )
     }
+    let query = try HistoryQuery(values, passing: ["from", "to"], loop: loop)
+    try values.show(
+      .diffReport(await query.send(.diff)),
+      ifEmpty: "No differences among the objects that you may read.")
+    return 0
   }
 
   static let blame = Command(
     "blame", summary: "Show who last changed each field of an object.", operands: .objects
   ) {
     .historyFlags("blame", operands: "KIND/NAME")
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        let query = try HistoryQuery(values, passing: [], loop: loop)
-        try values.show(
-          .blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
-        return 0
-      }
-    }
+  } runAsync: { values, loop in
+    let query = try HistoryQuery(values, passing: [], loop: loop)
+    try values.show(
+      .blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
+    return 0
   }
 
   private static func purgeHistory(_ query: HistoryQuery, _ values: FlagValues) async throws

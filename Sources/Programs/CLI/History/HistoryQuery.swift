@@ -9,7 +9,7 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// A request to the history of an API server.
+/// A request to the API server's cluster history, the log of changes to objects.
 struct HistoryQuery: Sendable {
   let client: APIClient
   var parameters: [String: String] = [:]

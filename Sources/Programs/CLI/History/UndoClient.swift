@@ -15,7 +15,8 @@ struct UndoClient {
   var options = UndoRun.Options()
   let log: @Sendable (String) -> Void
 
-  /// Returns the first plan, once the deletions that it reverts have finished.
+  /// Requests the undo plan from the API server. If objects to restore are still terminating, waits
+  /// for their deletion first.
   func prepareFirstPlan() async throws -> UndoPlan {
     var plan = try await requestPlan(after: nil, withForecast: true)
     if let first = plan.terminating.first { log("Waiting for a deletion to finish: \(first)") }

@@ -25,8 +25,8 @@ extension Command {
       "timeout", .duration, default: "2m",
       help: "how long to wait for deletions, unavailable webhooks, volumes and pods")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in runOnEventLoop { try await undo(values, loop: $0) } }
+  } runAsync: { values, loop in
+    try await undo(values, loop: loop)
   }
 
   /// Returns 1 unless everything that was selected has been reverted.

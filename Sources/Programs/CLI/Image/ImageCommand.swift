@@ -138,7 +138,7 @@ extension Command {
 
 /// The flags, directories and exit codes that all subcommands of `keelson image` share.
 private enum ImageSubcommand {
-  /// The command line is incomplete, so the usage is printed.
+  /// An error for an incomplete command line. It causes the usage to be printed.
   struct UsageError: Error {}
 
   static func makeFlags(_ name: String, operands: String) -> FlagSet {

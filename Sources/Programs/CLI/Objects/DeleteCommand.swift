@@ -136,10 +136,7 @@ struct ObjectDeletion {
       if keys.isEmpty { printOutput("No resources found") }
       return keys
     }
-    return named.objects.map { object in
-      ObjectKey(
-        object.kind, namespace: object.kind.isNamespaced ? namespace : "", name: object.name)
-    }
+    return named.keys(in: namespace)
   }
 
   /// Returns when the object is deleted, or is replaced by another with the same name.

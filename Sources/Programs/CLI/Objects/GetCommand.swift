@@ -170,8 +170,7 @@ struct ObjectListing {
       if index > 0 { printOutput("") }
       table = TextTable.kubectl
       var rows = values.boolean("no-headers") ? [] : [tableHeader(group.kind)]
-      let isMixed = groups.count > 1
-      rows += group.objects.map { tableRow($0, group.kind, isMixed: isMixed) }
+      rows += group.objects.map { tableRow($0, group.kind, isMixed: groups.count > 1) }
       printOutput(table.renderKeepingWidths(rows), terminator: "")
     }
   }
@@ -234,8 +233,7 @@ struct ObjectListing {
     let table = ObjectTable(kind)
     let cells = table.cells(of: object, now: Machine.wallTime())
     var row = visibleColumns(table).map { index, column in
-      let cell = cells[index].isEmpty ? "" : cells[index]
-      return column.name == "Name" && isMixed ? "\(kind.printedName)/\(cell)" : cell
+      column.name == "Name" && isMixed ? "\(kind.printedName)/\(cells[index])" : cells[index]
     }
     if showsNamespace(kind) { row.insert(object.meta.namespace, at: 0) }
     return row

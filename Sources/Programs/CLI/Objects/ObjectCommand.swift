@@ -116,11 +116,15 @@ enum ObjectCommand {
       printOutput(flags.usage, terminator: "")
       return 0
     }
-    do { return try body(parse(flags, arguments)) } catch let error as FlagError {
+    do {
+      return try body(parse(flags, arguments))
+    } catch let error as FlagError {
       printError("error: \(error)\nSee '\(flags.command) --help' for usage.")
-    } catch let failure as ObjectCommandError { printError(failure.message) } catch let failure
-      as InvalidFlagError
-    { printError("error: \(failure.message)") } catch let failure as CommandFailure {
+    } catch let failure as ObjectCommandError {
+      printError(failure.message)
+    } catch let failure as InvalidFlagError {
+      printError("error: \(failure.message)")
+    } catch let failure as CommandFailure {
       printError("error: \(failure.message)")
       if let hint = failure.hint { printError(hint) }
     } catch let rejection as Rejection {

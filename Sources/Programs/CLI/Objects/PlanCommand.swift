@@ -56,10 +56,8 @@ extension Command {
       return try await files.readManifests(definitions: client.customResourceDefinitions).manifests
         .map(\.key)
     }
-    let named = try await client.parseResourceArgument(values.operands).objects
-    guard !named.isEmpty else { throw usage }
-    return named.map {
-      ObjectKey($0.kind, namespace: $0.kind.isNamespaced ? files.namespace : "", name: $0.name)
-    }
+    let keys = try await client.parseResourceArgument(values.operands).keys(in: files.namespace)
+    guard !keys.isEmpty else { throw usage }
+    return keys
   }
 }

@@ -9,7 +9,7 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// The wait of `keelson apply --wait`. It prints each object's state whenever that changes.
+/// Implements `keelson apply --wait`: polls the objects, and prints each change of readiness.
 struct ReadinessWaiter {
   let client: any ObjectClient
   let loop: EventLoop

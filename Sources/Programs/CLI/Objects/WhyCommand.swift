@@ -92,20 +92,16 @@ private struct WhyCommandRunner {
 
   private func targetKeys() async throws -> [ObjectKey] {
     let namespace = client.namespace
-    func key(_ kind: Kind, _ name: String) -> ObjectKey {
-      ObjectKey(kind, namespace: kind.isNamespaced ? namespace : "", name: name)
-    }
     let examples = "as in 'keelson why pod/web' or 'keelson why deploy/web'"
     guard let first = values.operands.first else {
       throw ObjectCommandError("error: specify an object, \(examples)")
     }
     guard values.operands.count == 1, !first.contains(byte: "/") else {
-      return try await client.parseResourceArgument(values.operands).objects.map {
-        key($0.kind, $0.name)
-      }
+      return try await client.parseResourceArgument(values.operands).keys(in: namespace)
     }
     var found: [ObjectKey] = []
-    for candidate in Self.commonKinds.map({ key($0, first) }) {
+    for kind in Self.commonKinds {
+      let candidate = ObjectKey(kind, namespace: kind.isNamespaced ? namespace : "", name: first)
       do {
         if try await client.object(candidate) != nil { found.append(candidate) }
       } catch let rejection as Rejection where rejection.code == 403 && candidate.kind != .pod {}

@@ -18,12 +18,11 @@ extension Command {
     runCommand(flags, arguments) { values in
       do {
         var buildSpec = BuildSpec(repository: values.text("repository"))
-        (buildSpec.dockerfile, buildSpec.tag, buildSpec.target) = (
-          values.text("file"), values.text("tag"), values.givenText("target")
-        )
-        (buildSpec.arguments, buildSpec.ignoresCache) = (
-          try values.parseAssignments("build-arg"), values.boolean("no-cache")
-        )
+        buildSpec.dockerfile = values.text("file")
+        buildSpec.tag = values.text("tag")
+        buildSpec.target = values.givenText("target")
+        buildSpec.arguments = try values.parseAssignments("build-arg")
+        buildSpec.ignoresCache = values.boolean("no-cache")
         let result = try ImageBuilder(buildSpec, directory: values.text("context")) {
           printLogLine($0)
         }

@@ -11,7 +11,7 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// One run of `keelson app new` for a directory with a Dockerfile.
+/// Builds and deploys a directory that has a Dockerfile, for `keelson app new`.
 struct DockerfileAppLauncher {
   private let directory: String
   private let values: FlagValues

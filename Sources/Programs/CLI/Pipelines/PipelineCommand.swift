@@ -101,17 +101,15 @@ extension Command {
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (ReleaseClient, String, FlagValues) async throws -> Int32
   ) -> Int32 {
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        let name = try values.optionalOperand()
-        guard !name.isEmpty else {
-          throw InvalidFlagError("usage: \(flags.command) \(flags.operands)")
-        }
-        let client = try values.apiClient(loop: loop)
-        _ = try await client.fetchToolbox()
-        let releases = ReleaseClient(client: client, namespace: values.chosenNamespace(of: client))
-        return try await body(releases, name, values)
+    runAsyncCommand(flags, arguments) { values, loop in
+      let name = try values.optionalOperand()
+      guard !name.isEmpty else {
+        throw InvalidFlagError("usage: \(flags.command) \(flags.operands)")
       }
+      let client = try values.apiClient(loop: loop)
+      _ = try await client.fetchToolbox()
+      let releases = ReleaseClient(client: client, namespace: values.chosenNamespace(of: client))
+      return try await body(releases, name, values)
     }
   }
 }

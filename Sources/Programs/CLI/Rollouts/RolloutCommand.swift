@@ -28,10 +28,9 @@ extension Command {
     flags.declare(
       "timeout", .duration, default: "24h", help: "maximum time to wait for the rollout to finish")
     return flags
-  } run: { flags, arguments in
-    runWithRolloutSession(flags, arguments) { session, values in
-      try await session.showStatus(for: values.boolean("watch") ? values.duration("timeout") : nil)
-    }
+  } runAsync: { values, loop in
+    let limit = values.boolean("watch") ? values.duration("timeout") : nil
+    return try await RolloutSession(values, loop: loop).showStatus(for: limit)
   }
 
   private static let rolloutPromote = Command(
@@ -40,35 +39,19 @@ extension Command {
     var flags = rolloutFlags("promote")
     flags.declare("full", .boolean, help: "skip all remaining steps, pauses and analysis checks")
     return flags
-  } run: { flags, arguments in
-    runWithRolloutSession(flags, arguments) {
-      try await $0.send($1.boolean("full") ? .promoteFully : .promote)
-    }
+  } runAsync: { values, loop in
+    let request: RolloutRequest = values.boolean("full") ? .promoteFully : .promote
+    return try await RolloutSession(values, loop: loop).send(request)
   }
 
-  private static let rolloutAbort = Command(
-    "abort", summary: "Abort a rollout and return all traffic to the stable version."
-  ) {
-    rolloutFlags("abort")
-  } run: { flags, arguments in
-    runWithRolloutSession(flags, arguments) { session, _ in try await session.send(.abort) }
-  }
+  private static let rolloutAbort = requestCommand(
+    "abort", .abort, "Abort a rollout and return all traffic to the stable version.")
 
-  private static let rolloutRetry = Command(
-    "retry", summary: "Start a rolled-back version again from its first step."
-  ) {
-    rolloutFlags("retry")
-  } run: { flags, arguments in
-    runWithRolloutSession(flags, arguments) { session, _ in try await session.send(.retry) }
-  }
+  private static let rolloutRetry = requestCommand(
+    "retry", .retry, "Start a rolled-back version again from its first step.")
 
-  private static let rolloutUndo = Command(
-    "undo", summary: "Roll back to the previous version without canary steps or pauses."
-  ) {
-    rolloutFlags("undo")
-  } run: { flags, arguments in
-    runWithRolloutSession(flags, arguments) { session, _ in try await session.send(.undo) }
-  }
+  private static let rolloutUndo = requestCommand(
+    "undo", .undo, "Roll back to the previous version without canary steps or pauses.")
 
   private static let rolloutController = Command(
     "controller", summary: "Run the rollout controller (started by the rollouts add-on)."
@@ -95,12 +78,14 @@ extension Command {
     return flags
   }
 
-  private static func runWithRolloutSession(
-    _ flags: FlagSet, _ arguments: [String],
-    _ body: @escaping @Sendable (RolloutSession, FlagValues) async throws -> Int32
-  ) -> Int32 {
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { try await body(RolloutSession(values, loop: $0), values) }
+  /// Returns a subcommand that only sends a request to the rollout controller.
+  private static func requestCommand(_ verb: String, _ request: RolloutRequest, _ summary: String)
+    -> Command
+  {
+    Command(verb, summary: summary) {
+      rolloutFlags(verb)
+    } runAsync: { values, loop in
+      try await RolloutSession(values, loop: loop).send(request)
     }
   }
 }

@@ -12,13 +12,12 @@ import StoreCommands
 enum StoreSubcommands {
   static var rows: [Command] {
     var rows: [Command] = []
-    var groups: [String: [StoreCommand]] = [:]
+    var groups: Set<String> = []
     for command in StoreCommand.all {
       if command.path.count == 1 {
         rows.append(makeSubcommand(command, command.path[0]))
-      } else if groups[command.path[0], default: []].isEmpty {
+      } else if groups.insert(command.path[0]).inserted {
         let group = StoreCommand.all.filter { $0.path.first == command.path[0] }
-        groups[command.path[0]] = group
         rows.append(makeCommandGroup(command.path[0], group))
       }
     }
@@ -116,18 +115,12 @@ extension CommandConsole {
   /// Reads all of standard input. A failed read exits the program, so that a partial value is never
   /// written.
   private static func readStandardInput() -> Bytes {
-    var all = ByteBuffer()
     do {
-      while true {
-        let part = try StandardStream.input.read(64 << 10)
-        if part.isEmpty { break }
-        all.write(part)
-      }
+      return try ManifestFiles.readStandardInput()
     } catch {
       printError("Error: cannot read standard input: \(error)")
       Machine.exit(CommandFailure.Code.io.rawValue)
     }
-    return all.take()
   }
 
   private static func readFileIfExists(_ path: String) throws(CommandFailure) -> Bytes? {
@@ -140,7 +133,7 @@ extension CommandConsole {
     }
   }
 
-  /// A dedicated thread blocks on the input, so that watches continue in the meantime.
+  /// Returns the lines of standard input. A separate thread reads them, so that watches continue.
   private static func standardInputLines() -> AsyncStream<String> {
     AsyncStream { continuation in
       do {
@@ -169,15 +162,11 @@ extension CommandConsole {
     var specification = ProcessSpecification(path, Array(arguments.dropFirst()))
     specification.environment = environment.map { "\($0.key)=\($0.value)" }.sorted() + variables
     specification.descriptors = [0, 1, 2]
-    let finalSpecification = specification
     let outcome: Result<ProcessExit, Errno> = await withCheckedContinuation { continuation in
       do throws(Errno) {
-        try Thread.start(name: "program") {
-          do throws(Errno) {
-            continuation.resume(returning: .success(try Process.spawn(finalSpecification).wait()))
-          } catch {
-            continuation.resume(returning: .failure(error))
-          }
+        try Thread.start(name: "program") { [specification] in
+          continuation.resume(
+            returning: Result { () throws(Errno) in try Process.spawn(specification).wait() })
         }
       } catch {
         continuation.resume(returning: .failure(error))

@@ -15,10 +15,8 @@ extension Command {
   ) -> Command {
     let words = usage.split(byte: " ").map(String.init)
     let (verb, operandNames) = (words[1], words.dropFirst(2))
-    let counts =
-      operandNames.count {
-        !$0.hasPrefix("[")
-      }...(usage.contains("...") ? Int.max : operandNames.count)
+    let requiredCount = operandNames.count { !$0.hasPrefix("[") }
+    let counts = requiredCount...(usage.contains("...") ? Int.max : operandNames.count)
     let aliases = [
       "ls": ["list"], "rm": words[0] == "stack" ? ["remove", "down"] : ["remove"], "deploy": ["up"],
     ]

@@ -23,10 +23,7 @@ extension Command {
   } run: { call in
     let (values, service) = (call.values, try await call.swarm.service(call.operands[0]))
     var logs = call.swarm.logs(of: service.spec, output: printLogLine)
-    logs.tailLines = UInt32(values.text("tail")).map(Int.init)
-    guard logs.tailLines != nil || values.text("tail") == "all" else {
-      throw InvalidFlagError("--tail: expected a number of lines, or \"all\"")
-    }
+    logs.tailLines = try values.tailLineCount()
     logs.sinceTime =
       values.isGiven("since") ? try parseTime(since: values.text("since")).rfc3339 : nil
     logs.showsTimes = values.boolean("timestamps")
@@ -45,5 +42,14 @@ extension Command {
         "--since: expected a time such as 2026-01-02T13:23:37Z, or a duration such as 42m")
     }
     return time
+  }
+}
+
+extension FlagValues {
+  /// Parses Docker's `--tail` flag. Returns nil for `all`.
+  func tailLineCount() throws(InvalidFlagError) -> Int? {
+    if let count = UInt32(text("tail")) { return Int(count) }
+    if text("tail") == "all" { return nil }
+    throw InvalidFlagError("--tail: expected a number of lines, or \"all\"")
   }
 }

@@ -14,7 +14,8 @@ struct SwarmInvocation: Sendable {
   /// The errors have already been printed, so the command only has to exit with a failure code.
   struct AlreadyReportedError: Error {}
 
-  /// Continues after an element fails, as Docker does, and throws at the end.
+  /// Calls `body` for every element and prints its errors, as Docker does. Throws at the end if any
+  /// call failed.
   func forEachContinuingOnError<Element>(
     _ elements: [Element], _ body: (Element) async throws -> Void
   ) async throws {

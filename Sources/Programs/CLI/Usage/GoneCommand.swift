@@ -16,10 +16,8 @@ extension Command {
       "limit", .text,
       help: "maximum number of pods to show (default 500, or 5 if you specify a pod name)")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { try await showDeletedPods(values, by: values.apiClient(loop: $0)) }
-    }
+  } runAsync: { values, loop in
+    try await showDeletedPods(values, by: values.apiClient(loop: loop))
   }
 
   /// Returns 1 if there is no record of a named pod.

@@ -32,8 +32,7 @@ extension FlagSet {
 extension FlagValues {
   /// Returns the namespace that a report's flags select, or an empty string for all namespaces.
   func selectedNamespace(of client: APIClient) -> String {
-    if boolean("all-namespaces") { return "" }
-    return text("namespace").isEmpty ? client.context.namespace : text("namespace")
+    boolean("all-namespaces") ? "" : chosenNamespace(of: client)
   }
 
   func optionalOperand() throws(InvalidFlagError) -> String {

@@ -80,14 +80,12 @@ extension Command {
     _ flags: FlagSet, _ arguments: [String],
     _ body: @escaping @Sendable (FlagValues, TopMetricsCollector) async throws -> Void
   ) -> Int32 {
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        let collector = TopMetricsCollector(
-          client: try values.apiClient(loop: loop), name: try values.optionalOperand(),
-          selector: values.text("selector"))
-        try await body(values, collector)
-        return 0
-      }
+    runAsyncCommand(flags, arguments) { values, loop in
+      let collector = TopMetricsCollector(
+        client: try values.apiClient(loop: loop), name: try values.optionalOperand(),
+        selector: values.text("selector"))
+      try await body(values, collector)
+      return 0
     }
   }
 }

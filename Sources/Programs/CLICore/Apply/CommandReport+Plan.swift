@@ -13,9 +13,8 @@ extension CommandReport {
   }
 
   static func podChangesText(of workload: JSONValue) -> String? {
-    let (stopped, started) = (
-      workload.stringArrayMember("stopped"), Int(workload["started"]?.int64 ?? 0)
-    )
+    let stopped = workload.stringArrayMember("stopped")
+    let started = Int(workload["started"]?.int64 ?? 0)
     let restarted = min(stopped.count, started)
     let counts = [
       (restarted, "restarted"), (stopped.count - restarted, "stopped"),

@@ -4,7 +4,7 @@ import KubeClientCore
 
 /// The output of `history`, `get --at`, `diff`, `blame` and `undo`, from the server's responses.
 extension CommandReport {
-  /// Lists the changes with the gaps between them. The newest comes last.
+  /// Lists the changes, oldest first, and the periods for which the history has no data.
   public static func changesReport(_ response: JSONValue, showsObjects: Bool, showsFields: Bool)
     -> CommandReport
   {
@@ -76,9 +76,8 @@ extension CommandReport {
 
   /// Returns the sentence that `why` prints for a change.
   public static func formatLastChange(_ item: JSONValue) -> String {
-    let (cells, summary) = (
-      authorColumns(of: item), FieldChangeFormatter.summary(item.at("fields"))
-    )
+    let cells = authorColumns(of: item)
+    let summary = FieldChangeFormatter.summary(item.at("fields"))
     return singleLine(
       "Last change before the failure: \(cells[2]) \(item.memberText("action")) \(item.memberText("object")) at "
         + "\(cells[1]) (revision \(cells[0]))\(summary.isEmpty ? "" : ": " + summary).")

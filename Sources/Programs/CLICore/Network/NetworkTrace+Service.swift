@@ -30,7 +30,8 @@ extension NetworkTrace {
     return try path(from: client, to: host)
   }
 
-  /// An external client uses an external address, or otherwise the node port of the first node.
+  /// Returns the path to a Service. A client outside the cluster uses the Service's external
+  /// address, or else its node port on the first node.
   mutating func path(from client: NetworkPeer, to service: StoredObject) throws(TraceInterruption)
     -> ConnectionPath
   {

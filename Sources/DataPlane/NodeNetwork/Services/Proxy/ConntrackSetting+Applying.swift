@@ -4,7 +4,7 @@ import Linux
 import NodeNetworkCore
 
 extension ConntrackSetting {
-  /// Services work without these settings, so failures are only logged.
+  /// Sets the conntrack sysctls. Failures are only logged, because Services work without them.
   static func applyAll(logger: Logger) {
     for setting in defaultSettings(processorCount: Machine.processorCount) {
       do throws(Errno) {

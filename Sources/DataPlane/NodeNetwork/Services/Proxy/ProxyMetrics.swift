@@ -27,8 +27,8 @@ struct ProxyMetrics {
       "keelson_proxy_frontends", help: "Number of Service address, protocol and port combinations")
     revision = registry.gauge(
       "keelson_proxy_revision", help: "Latest store revision applied to the kernel")
-    registry.gauge("keelson_proxy_info", help: "The proxy mode in use", labels: ["mode": mode]).set(
-      1)
+    registry.gauge("keelson_proxy_info", help: "The proxy mode in use", labels: ["mode": mode])
+      .set(1)
     registry.addProcessMetrics()
   }
 }

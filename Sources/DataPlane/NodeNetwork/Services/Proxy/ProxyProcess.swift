@@ -7,9 +7,9 @@ import StoreClient
 
 /// Runs one `ProxyCore` on a real kernel.
 ///
-///     NetworkFeed --------\                 /--> ProxyKernelWriter
-///     HostAddressMonitor --+--> ProxyCore --+
-///     StoreCaller --------/                 \--> StoreCaller (status report)
+///     NetworkFeed ---------\                 /--> ProxyKernelWriter
+///     HostAddressMonitor ---+--> ProxyCore --+
+///     StoreEffectExecutor -/                 \--> StoreEffectExecutor (status report)
 ///
 /// A change is written to the kernel in the loop iteration in which it arrives. All methods must be
 /// called on the loop's thread.

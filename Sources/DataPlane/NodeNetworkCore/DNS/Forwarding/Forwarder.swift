@@ -132,9 +132,8 @@ struct Forwarder {
       return
     }
     let fields = [["upstream", upstream], ["reason", reason]]
-    effects.append(
-      .log(
-        LogMessage(isWarning: true, text: "upstream DNS server is not responding", fields: fields)))
+    let text = "upstream DNS server is not responding"
+    effects.append(.log(LogMessage(isWarning: true, text: text, fields: fields)))
     let lookup = DNSLookup(question: question)
     effects.append(
       .forward(UpstreamAttempt(lookup: lookup, upstream: upstream, timeout: Limits.timeout)))

@@ -47,18 +47,13 @@ public struct UpstreamQuery: Sendable {
       return .resend
     }
     guard header.answer.isConclusive else { return .answered(header.answer) }
-    do {
-      let response = try DNSMessage(decoding: bytes)
-      guard response.question == query.question else { return .ignored }
-      // A server that is neither recursive nor authoritative only returns a referral (RFC 2308
-      // §2.2).
-      let isReferral =
-        response.answer.code == .noError && response.answer.records.isEmpty
-        && response.flags.isDisjoint(with: [.authoritative, .recursionAvailable])
-        && !response.answer.authorities.contains { $0.data.negativeSeconds != nil }
-      return .answered(isReferral ? Answer(.serverFailure) : response.answer)
-    } catch {
-      return .ignored
-    }
+    guard let response = try? DNSMessage(decoding: bytes), response.question == query.question
+    else { return .ignored }
+    // A server that is neither recursive nor authoritative only returns a referral (RFC 2308 §2.2).
+    let isReferral =
+      response.answer.code == .noError && response.answer.records.isEmpty
+      && response.flags.isDisjoint(with: [.authoritative, .recursionAvailable])
+      && !response.answer.authorities.contains { $0.data.negativeSeconds != nil }
+    return .answered(isReferral ? Answer(.serverFailure) : response.answer)
   }
 }

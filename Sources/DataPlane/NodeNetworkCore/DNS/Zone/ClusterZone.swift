@@ -123,7 +123,7 @@ public struct ClusterZone: Sendable {
     }
   }
 
-  /// The limit is needed because resolving each target scans all endpoints.
+  /// The maximum number of SRV records whose targets are resolved. Each target scans all endpoints.
   private static let resolvedTargetsMax = 32
 
   private func addresses(ofTargets records: [RecordData]) -> [ResourceRecord] {

@@ -5,7 +5,6 @@ import Objects
 /// The records under /network/, indexed for DNS lookups. The cost of a change is proportional to
 /// the size of its record.
 public struct NetworkIndex: Sendable {
-  typealias Address = IPAddress
 
   private(set) var services: [ServiceName: ServiceRecord] = [:]
   private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
@@ -14,7 +13,7 @@ public struct NetworkIndex: Sendable {
   private var nodeAddresses = Multiset<IPAddress>()
   /// The Services by address. A Service is listed once for each occurrence of the address in it or
   /// in its slices.
-  private var servicesByAddress: [Address: [ServiceName]] = [:]
+  private var servicesByAddress: [IPAddress: [ServiceName]] = [:]
 
   /// Whether at least one Service has been seen. Every cluster has a Service, so until then the
   /// records are incomplete and a missing name may still exist.
@@ -49,7 +48,7 @@ public struct NetworkIndex: Sendable {
 
   func hasServices(in namespace: String) -> Bool { namespaces.contains(namespace) }
   func hasNode(at address: IPAddress) -> Bool { nodeAddresses.contains(address) }
-  func services(holding address: Address) -> [ServiceName] {
+  func services(holding address: IPAddress) -> [ServiceName] {
     Set(servicesByAddress[address] ?? []).sorted()
   }
 
@@ -79,7 +78,7 @@ public struct NetworkIndex: Sendable {
     if slices[name]?.isEmpty == true { slices[name] = nil }
   }
 
-  private mutating func removeAddress(_ address: Address, from name: ServiceName) {
+  private mutating func removeAddress(_ address: IPAddress, from name: ServiceName) {
     if let index = servicesByAddress[address]?.firstIndex(of: name) {
       servicesByAddress[address]?.remove(at: index)
     }

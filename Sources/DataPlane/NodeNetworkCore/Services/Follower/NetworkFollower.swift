@@ -48,8 +48,7 @@ public struct NetworkFollower: Core, Sendable {
   {
     switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
-      let previousBalancers = balancers
-      balancers = [:]
+      let previousBalancers = exchange(&balancers, with: [:])
       let previousKeys = exchange(&wireGuardKeys, with: [:])
       var batch = decode(values, &effects)
       batch.changes = known.replaceRecords(with: batch.changes)
@@ -65,12 +64,8 @@ public struct NetworkFollower: Core, Sendable {
       }
     case .paused(let status):
       let fields = [["reason", status?.text ?? "the store is not responding"]]
-      effects.append(
-        .log(
-          LogMessage(
-            isWarning: true, text: "failed to watch the key prefix /network/ in the store",
-            fields: fields))
-      )
+      let text = "failed to watch the key prefix /network/ in the store"
+      effects.append(.log(LogMessage(isWarning: true, text: text, fields: fields)))
     }
   }
 
@@ -106,11 +101,8 @@ public struct NetworkFollower: Core, Sendable {
       if let value { return try NetworkChange(key: key, value: value) }
     } catch {
       let fields = [["key", key.bytes.text], ["error", "\(error)"]]
-      effects.append(
-        .log(
-          LogMessage(
-            isWarning: true, text: "ignoring a store key whose value cannot be parsed",
-            fields: fields)))
+      let text = "ignoring a store key whose value cannot be parsed"
+      effects.append(.log(LogMessage(isWarning: true, text: text, fields: fields)))
     }
     return NetworkChange(removing: key)
   }

@@ -24,8 +24,6 @@ extension NFTablesPlan {
       guard let value = slots[frontend.tuple.appending(number: slot)] else { break }
       found.insert(value)
     }
-    return expected.filter {
-      !found.contains(NFTTuple().appending($0.address).appending(port: $0.port))
-    }
+    return expected.filter { !found.contains($0.tuple) }
   }
 }

@@ -139,5 +139,5 @@ public struct NFTablesPlan: Sendable {
 }
 
 extension IPEndpoint {
-  fileprivate var tuple: NFTTuple { NFTTuple().appending(address).appending(port: port) }
+  var tuple: NFTTuple { NFTTuple().appending(address).appending(port: port) }
 }

@@ -14,8 +14,7 @@ enum SourceNATRules {
   private static let hairpinPairs = NFTSet(
     "hairpin", key: [.sourceAddress, .destinationAddress], capacity: 65536, isDynamic: true)
 
-  /// It is below the usual 100, because the first chain that translates the source takes
-  /// precedence.
+  /// The chain's priority. It is below the usual 100, because the first source NAT rule wins.
   static let priority: Int32 = 90
 
   static func layout(_ network: NodeNetworkSettings) -> NFTLayout {

@@ -17,10 +17,10 @@ enum SourceRangeRules {
   }
 
   static func layout(ranges: [IPRange]) -> NFTLayout {
-    let admissions: [NFTRule] = ranges.map {
-      [
-        .within(.sourceAddress, $0), .isMember(FrontendKey.current, in: frontendSet(openTo: $0)),
-        .accept,
+    let admissions: [NFTRule] = ranges.map { range in
+      let frontends = frontendSet(openTo: range)
+      return [
+        .within(.sourceAddress, range), .isMember(FrontendKey.current, in: frontends), .accept,
       ]
     }
     let check = NFTChain("check-client", rules: admissions + [[.drop]])

@@ -18,7 +18,7 @@ public struct ProxyCore: Core, Sendable {
   private var wireGuardKeys: [String: WireGuardKey] = [:]
   private var kernel = KernelState.unlisted
   private var pending = PendingKernelChanges()
-  private var inFlight: (news: PendingKernelChanges, findsDrift: Bool)?
+  private var inFlight: (changes: PendingKernelChanges, findsDrift: Bool)?
   private var drainDue: Instant?
   /// The revisions applied by the kernel and by the node's ingress, if any. A terminating pod must
   /// be removed from both.
@@ -82,7 +82,8 @@ public struct ProxyCore: Core, Sendable {
     case current(checkDue: Instant)
   }
 
-  /// An unavailable store must not delay shutdown, because the lease expires anyway.
+  /// How long shutdown waits for the lease to be revoked. It is short, because the lease expires
+  /// anyway.
   private static let revokeTimeout = Duration.seconds(1)
 
   public init(_ configuration: Configuration, entropy: UInt64) {

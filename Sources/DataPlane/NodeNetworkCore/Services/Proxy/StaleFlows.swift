@@ -15,7 +15,7 @@ public struct StaleFlows: Sendable {
 
   private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767
 
-  /// `responder` is the destination after translation.
+  /// Returns whether a UDP flow is stale. `responder` is its destination after NAT.
   public func contains(flowTo destination: IPEndpoint, responder: IPEndpoint) -> Bool {
     let frontend = Frontend(destination, .udp)
     let row = rows[frontend]

@@ -9,7 +9,7 @@ public enum OverlayMode: String, CaseIterable, Sendable {
   /// Encrypted and authenticated UDP.
   case wireguard
 
-  /// The Linux default, which firewalls that were set up for k3s or flannel accept.
+  /// Linux's default VXLAN port, which firewalls that were set up for k3s or flannel accept.
   public static let vxlanPort: UInt16 = 8472
   /// The VNI, which distinguishes the cluster's tunnel from others on the same port.
   public static let vxlanIdentifier: UInt32 = 107

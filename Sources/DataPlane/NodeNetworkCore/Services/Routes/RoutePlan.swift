@@ -121,9 +121,8 @@ public struct RoutePlan: Sendable {
 
   private mutating func requireTunnelEndpoint(of tunnel: UInt32, at peer: PeerNode) {
     guard let end = peer.tunnelEndpoint else { return }
-    let (address, hardware) = (
-      Tunnel.gateway(to: end, for: network.family), Tunnel.hardwareAddress(ofNode: end)
-    )
+    let address = Tunnel.gateway(to: end, for: network.family)
+    let hardware = Tunnel.hardwareAddress(ofNode: end)
     for table in Tunnel.neighbourTables(for: network.family) where host.overlay == .vxlan {
       let neighbour = Neighbour(
         table, address: address, hardwareAddress: hardware, linkIndex: tunnel)

@@ -1,7 +1,7 @@
 import NetworkModel
 import Objects
 
-/// A Service's claim to a frontend, with the row that it would have there.
+/// A Service's claim to an address and port, with the forwarding rule that applies if it wins.
 ///
 /// The API server allocates each cluster IP and node port only once, but any Service may specify
 /// any external IP. Several Services can therefore claim the same frontend.

@@ -84,7 +84,8 @@ struct APIManifestApplier {
     return false
   }
 
-  /// Waits up to ten seconds for a new definition. The write reports one that is never served.
+  /// Waits up to ten seconds until the kind of a new CRD is served. If it never is, the following
+  /// write reports the error.
   private func waitUntilServed(_ manifest: Manifest) async throws {
     let root = ObjectAddress.pathPrefix(of: manifest.served.apiVersion)
     for _ in 0..<100 {

@@ -75,6 +75,15 @@ extension ObjectClient {
   }
 }
 
+extension ResourceArgument {
+  /// Returns the keys of the named objects. Cluster-scoped kinds ignore the namespace.
+  func keys(in namespace: String) -> [ObjectKey] {
+    objects.map {
+      ObjectKey($0.kind, namespace: $0.kind.isNamespaced ? namespace : "", name: $0.name)
+    }
+  }
+}
+
 extension Duration {
   /// The interval between two reads of an object, after a wait of this length.
   var pollInterval: Duration { min(max(self / 10, .milliseconds(20)), .seconds(1)) }

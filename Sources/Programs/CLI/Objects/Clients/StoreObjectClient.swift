@@ -20,7 +20,8 @@ struct StoreObjectClient: ObjectClient {
 
   private static let attemptsMax = 5
 
-  /// Earlier releases ignore the context here, and their scripts must keep their target.
+  /// The value of `--namespace`. The kubeconfig context is ignored, as in earlier releases, so that
+  /// existing scripts keep their target.
   var namespace: String {
     let name = values.text("namespace")
     if case let other = contextNamespace, other != name {
@@ -117,7 +118,8 @@ struct StoreObjectClient: ObjectClient {
     }
   }
 
-  /// Returns nil if the step was sent to an API server, which found it outdated.
+  /// Builds the transaction for a write. Returns nil if the write needed admission by an API
+  /// server, which found it outdated.
   private func transaction(for step: Step, in view: ClusterView) async throws -> ObjectTransaction?
   {
     var context = DirectObjectClient.makePlanContext(for: view)

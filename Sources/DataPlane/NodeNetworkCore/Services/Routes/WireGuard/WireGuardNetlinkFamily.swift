@@ -112,9 +112,7 @@ public struct WireGuardNetlinkFamily: Sendable {
 
   /// Returns a struct sockaddr_in.
   private static func socketAddress(_ address: IPv4Address) -> Bytes {
-    let port = OverlayMode.wireGuardPort
-    var bytes: [UInt8] = [2, 0, UInt8(port >> 8), UInt8(port & 0xFF)]
-    bytes += IPAddress.v4(address).octets
+    let bytes = [2, 0] + OverlayMode.wireGuardPort.octets + IPAddress.v4(address).octets
     return Bytes(bytes + [UInt8](repeating: 0, count: 8))
   }
 
