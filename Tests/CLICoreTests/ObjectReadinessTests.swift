@@ -28,7 +28,7 @@ import Testing
       "failed: slow"
     ),
   ])
-  func `a Deployment follows kubectl rollout status`(status: String, expected: String) throws {
+  func `a Deployment is ready as kubectl defines it`(status: String, expected: String) throws {
     let object = "{spec: {replicas: 3}, status: \(status)}"
     #expect(try readiness(.deployment, object).description == expected)
   }

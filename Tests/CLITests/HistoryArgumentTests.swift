@@ -34,7 +34,7 @@ import Testing
     #expect(try parameters("deploy/web -n shop")["namespace"] == "shop")
   }
 
-  @Test func `a history query without an object name covers all namespaces`() throws {
+  @Test func `a history query without an object name ignores the context's namespace`() throws {
     #expect(try parameters("--user alice --since 10m") == ["user": "alice", "since": "10m"])
   }
 
@@ -63,7 +63,7 @@ import Testing
   }
 
   @Test(arguments: ["90m", "2d", "977", "2026-12-31T20:30:00Z"])
-  func `a point that does not depend on the time zone is sent unchanged`(text: String) throws {
+  func `a time that does not depend on the time zone is sent unchanged`(text: String) throws {
     #expect(try HistoryQuery.normalizedTimeArgument(text) == text)
   }
 

@@ -162,7 +162,7 @@ extension SimulationWorld {
       {
         return
       }
-      clients[client].received(reply, on: connection)
+      clients[client].handleInput(.reply(reply, connection: connection))
     case .prober: handleStateHashReply(connection, reply)
     case .firstCaller(let host, let minimumRevision):
       checkReplyAfterRestart(host, minimumRevision, reply)
@@ -184,7 +184,7 @@ extension SimulationWorld {
     guard connections[connection].isOpen else { return }
     connections[connection].isOpen = false
     if case .client(let number) = connections[connection].owner {
-      clients[number].handleConnectionLost(connection)
+      clients[number].handleInput(.lost(connection: connection))
     }
   }
 }

@@ -53,7 +53,6 @@ extension SimulationWorld {
     do {
       if stream == 1 {
         let revision = try RangeResponse(decoding: bytes).header?.revision ?? 0
-        counters.firstResponses += 1
         guard revision < minimumRevision else { return }
         violations.append(
           "m\(number + 1) had revision \(minimumRevision) and answers with \(revision) after a start"

@@ -56,7 +56,6 @@ extension SimulationWorld {
     let link = links[frame.source][frame.target]
     guard link.isUp, link.connection == frame.connection else { return }
     if link.isBlocked { return links[frame.source][frame.target].heldFrames.append(frame) }
-    counters.frames += 1
     deliver(hosts[frame.target], .received(frame.bytes, from: hosts[frame.source].id))
   }
 

@@ -39,7 +39,7 @@ final class SimulatedClient {
     var held: [Bytes]?
   }
 
-  fileprivate enum Input {
+  enum Input {
     case reply(SimulationWorld.Reply, connection: Int)
     case lost(connection: Int)
     case scheduled(ScheduledEvent)
@@ -197,10 +197,6 @@ final class SimulatedClient {
 
   // MARK: - Receiving
 
-  func received(_ reply: SimulationWorld.Reply, on connection: Int) {
-    handleInput(.reply(reply, connection: connection))
-  }
-
   func isWatch(_ reply: SimulationWorld.Reply, on connection: Int) -> Bool {
     guard case .message(let stream, _, _) = reply,
       let position = streamIndex(of: stream, on: connection)
@@ -208,10 +204,7 @@ final class SimulatedClient {
     return !openStreams[position].isCall
   }
 
-  func handleConnectionLost(_ connection: Int) { handleInput(.lost(connection: connection)) }
-  func handleScheduled(_ scheduled: ScheduledEvent) { handleInput(.scheduled(scheduled)) }
-
-  private func handleInput(_ input: Input) {
+  func handleInput(_ input: Input) {
     guard onReport != nil else { return }
     guard inbox == nil else {
       inbox?.append(input)

@@ -108,7 +108,6 @@ extension SimulationWorld {
       return
     }
     host.preRestartState.recordStart()
-    counters.starts += 1
     trace.add(UInt64(number) << 8 | 1)
     queue.schedule(.tick(host: number, incarnation: host.incarnation), after: plan.heartbeat)
     for peer in hosts.indices where peer != number { scheduleConnect(number, peer) }
@@ -259,15 +258,13 @@ extension SimulationWorld {
     case .autoCompactionStarted(let revision):
       counters.autoCompactions += 1
       control?.logEvent(host.name, "compacts", [["revision", "\(revision)"]])
-    case .compacted:
-      counters.compactions += 1
+    case .compacted: counters.compactions += 1
     case .checkpointed:
       counters.checkpoints += 1
       mapSegments(of: host)
     case .hashMismatch(let peer, let revision):
       violations.append("\(host.name) and \(peer) have different hashes at \(revision)")
-    case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged:
-      break
+    case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged: break
     case .segmentReceived(let segment, let file):
       if let mapping = host.disk.memoryMap(file) {
         host.member?.mapReceivedSegment(segment, to: mapping)

@@ -59,7 +59,6 @@ extension SimulationWorld {
       ClientOperation(client: number, request: request, startedAt: queue.now))
     let id = users[number].nextCallID()
     users[number].pending = (id, history.operations.count - 1)
-    counters.calls += 1
     users[number].client?.handle(.call(id, request.unary))
   }
 
@@ -106,7 +105,6 @@ extension SimulationWorld {
         violations.append("an answer that cannot be read: \(error)")
       }
     case .failure(.status(let status)):
-      counters.rejections += 1
       switch status.code {
       // InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition and OutOfRange are
       // returned before anything is changed. No other rejection is expected here.

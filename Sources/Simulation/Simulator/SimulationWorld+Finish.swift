@@ -37,7 +37,6 @@ extension SimulationWorld {
           member: hosts[connections[connection].host].id,
           compactRevision: response.compactRevision, revision: response.hashRevision,
           hash: response.hash))
-      counters.samples += 1
       violations += states.violations
     } catch {
       violations.append("a hash that cannot be read: \(error)")
@@ -104,7 +103,6 @@ extension SimulationWorld {
   private func checkClientHistory(_ end: RangeResponse) {
     violations += AcknowledgedWriteChecker.check(history.operations, end: end)
     let order = LinearizabilityChecker.check(history)
-    counters.searchSteps = order.steps
     violations += order.violations
     guard violations.isEmpty else { return }
     violations += WatchChecker.check(

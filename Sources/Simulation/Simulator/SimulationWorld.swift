@@ -155,7 +155,7 @@ final class SimulationWorld {
       deliverRequest(host, incarnation, connection, item)
     case .reply(let connection, let reply): deliverReply(connection, reply)
     case .lost(let connection): connectionLost(connection)
-    case .client(let client, let event): clients[client].handleScheduled(event)
+    case .client(let client, let event): clients[client].handleInput(.scheduled(event))
     case .act(let user): runUser(user)
     case .openWatch(let watcher): openWatch(watcher)
     case .moveWatch(let watcher): forceWatchReconnect(watcher)

@@ -10,26 +10,18 @@ import WAL
 public enum StoreSimulation {
   /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
-    public var starts = 0
     public var crashes = 0
     public var stops = 0
     public var faults = 0
-    public var frames = 0
-    public var calls = 0
     public var responses = 0
-    public var rejections = 0
     public var unknownOutcomes = 0
     public var events = 0
-    public var samples = 0
-    /// Responses to calls that were sent immediately after a member started.
-    public var firstResponses = 0
     /// Compactions that a leader proposed automatically, and all compactions that members finished.
     public var autoCompactions = 0
     public var compactions = 0
     public var checkpoints = 0
     public var snapshots = 0
     public var leaseEnds = 0
-    public var searchSteps = 0
     /// Members that were removed and replaced.
     public var replacements = 0
     /// Members that were rejected because their disks were older copies.

@@ -35,7 +35,7 @@ import Testing
   }
 
   @Test
-  mutating func `the reporter only renews an unchanged report, and recovers from a lost lease`()
+  mutating func `an unchanged status is written again only if its lease is lost`()
     throws
   {
     for seconds: Int64 in [10, 10, 0] {

@@ -185,12 +185,8 @@ struct NFTExpression {
   /// Returns the DNAT instruction. It reads the port from the register after the address.
   static func destinationNAT(_ family: IPFamily) -> Self {
     let (destination, port) = (UInt32(1), registerNumber(family.addressBytes / 4))
-    return Self(
-      "nat",
-      [
-        1: destination, 2: UInt32(family.number), 3: first, 5: port,
-        7: NATRangeFlag.address | NATRangeFlag.port,
-      ])
+    let flags = NATRangeFlag.address | NATRangeFlag.port
+    return Self("nat", [1: destination, 2: UInt32(family.number), 3: first, 5: port, 7: flags])
   }
 
   static func destinationAddressNAT(_ family: IPFamily) -> Self {
@@ -201,12 +197,8 @@ struct NFTExpression {
 
   static func sourceNAT(_ family: IPFamily) -> Self {
     let source: UInt32 = 0
-    return Self(
-      "nat",
-      [
-        1: source, 2: UInt32(family.number), 3: first,
-        7: NATRangeFlag.address | NATRangeFlag.randomPort,
-      ])
+    let flags = NATRangeFlag.address | NATRangeFlag.randomPort
+    return Self("nat", [1: source, 2: UInt32(family.number), 3: first, 7: flags])
   }
 
   static var masquerade: Self { Self("masq", [1: NATRangeFlag.randomPort]) }

@@ -21,8 +21,7 @@ struct HistoryQuery: Sendable {
   /// unchanged.
   static func normalizedTimeArgument(_ text: String) throws -> String {
     let shape = String(
-      decoding: text.utf8.map { "0123456789".utf8.contains($0) ? UInt8(ascii: "0") : $0 },
-      as: UTF8.self)
+      decoding: text.utf8.map { $0.isDigit ? UInt8(ascii: "0") : $0 }, as: UTF8.self)
     guard ["0:00", "00:00", "00:00:00"].contains(shape.removingPrefix("0000-00-00 ") ?? shape)
     else { return text }
     guard let output = try Process.output(of: "/bin/date", ["-d", text, "+%s"]),

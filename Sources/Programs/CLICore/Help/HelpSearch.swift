@@ -56,8 +56,7 @@ public struct HelpSearch: Sendable {
   /// Returns the query with each unknown word replaced by a similar one from the documents, or nil
   /// if that changes nothing.
   public func correctedQuery(in documents: [Document]) -> String? {
-    let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
-    let all = documents.flatMap { Self.lowercasedBytes($0.text).split { !letters.contains($0) } }
+    let all = documents.flatMap { Self.lowercasedBytes($0.text).split { !$0.isLetter } }
     let vocabulary = Set(all).map { String(decoding: $0, as: UTF8.self) }.sorted()
     let typed = words.map { String(decoding: $0, as: UTF8.self) }
     let corrected = typed.map { word in
@@ -96,9 +95,8 @@ public struct HelpSearch: Sendable {
   }
 
   private static func contains(_ word: [UInt8], in text: [UInt8]) -> Bool {
-    let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
-    return text.indices.contains { index in
-      text[index] == word[0] && (index == 0 || !letters.contains(text[index - 1]))
+    text.indices.contains { index in
+      text[index] == word[0] && (index == 0 || !text[index - 1].isLetter)
         && text[index...].starts(with: word)
     }
   }

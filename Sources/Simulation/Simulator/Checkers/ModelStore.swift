@@ -99,17 +99,15 @@ struct ModelStore {
 
     mutating func applyTxn(_ request: TxnRequest) -> TxnResponse {
       let succeeded = request.compare.allSatisfy(isSatisfied)
-      var response = TxnResponse(succeeded: succeeded)
-      for operation in succeeded ? request.success : request.failure {
-        switch operation.request {
-        case .range(let inner): response.responses.append(.init(response: .range(range(inner))))
-        case .put(let inner): response.responses.append(.init(response: .put(put(inner))))
-        case .deleteRange(let inner):
-          response.responses.append(.init(response: .deleteRange(delete(inner))))
+      let responses: [ResponseOp] = (succeeded ? request.success : request.failure).map {
+        switch $0.request {
+        case .range(let inner): ResponseOp(response: .range(range(inner)))
+        case .put(let inner): ResponseOp(response: .put(put(inner)))
+        case .deleteRange(let inner): ResponseOp(response: .deleteRange(delete(inner)))
         case .txn, nil: preconditionFailure("the workload nests no transactions")
         }
       }
-      return response
+      return TxnResponse(succeeded: succeeded, responses: responses)
     }
 
     private func isSatisfied(_ compare: Compare) -> Bool {

@@ -7,7 +7,6 @@ import Registry
 public enum ControlPlaneSimulation {
   /// Counters that show that faults occurred and work was done.
   public struct Counters: Equatable, Sendable {
-    public var starts = 0
     public var kills = 0
     public var pauses = 0
     public var faults = 0
@@ -19,10 +18,8 @@ public enum ControlPlaneSimulation {
     /// Range requests that components and nodes sent.
     public var reads = 0
     public var userWrites = 0
-    public var revisions = 0
     /// The number of revisions that updated the usage of several quotas.
     public var sharedCharges = 0
-    public var simulatedSeconds = 0
   }
 
   public struct Report: Equatable, Sendable {
@@ -73,9 +70,7 @@ public enum ControlPlaneSimulation {
       world: world, plan: plan, scenario: scenario, random: &random, log: options.log)
     world.control = cluster
     cluster.run()
-    cluster.counters.revisions = cluster.observer.revisionCount
     cluster.counters.autoCompactions = world.counters.autoCompactions
-    cluster.counters.simulatedSeconds = Int(world.queue.now.milliseconds / 1_000)
     defer { world.control = nil }
     return Report(
       seed: seed, trace: world.trace.value, violations: world.violations,

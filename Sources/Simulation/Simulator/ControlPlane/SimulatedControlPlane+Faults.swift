@@ -21,7 +21,7 @@ extension SimulatedControlPlane {
     case .stopProcess: process.stopGracefully(in: self)
     case .breakConnections:
       process.client?.breakConnections()
-      node.breakConnection()
+      node.client?.breakConnections()
     case .stallConnections:
       process.client?.stall(for: .milliseconds(500 + world.random.randomBelow(15_000)))
     case .laggardTakesOver:
@@ -40,7 +40,10 @@ extension SimulatedControlPlane {
       node.pause()
       schedule(
         .nodeResume(node.number), after: .milliseconds(500 + world.random.randomBelow(20_000)))
-    case .nodeSlow: node.slowDown(for: .milliseconds(1_000 + world.random.randomBelow(5_000)))
+    case .nodeSlow:
+      // The delay is too short for the node to miss its heartbeat.
+      let delay = Duration.milliseconds(1_000 + world.random.randomBelow(5_000))
+      node.client?.stall(for: delay)
     case .supervisorKilled: node.killSupervisor(in: self)
     }
   }

@@ -15,7 +15,7 @@ final class SimulatedNode {
   private(set) var isPaused = false
   private var isPowered = true
   private var inbox: [HollowNode.Event] = []
-  private var client: SimulatedClient?
+  private(set) var client: SimulatedClient?
   private var pendingTxns: [StoreCallID: Int] = [:]
   private let clock: SimulatedClock
 
@@ -130,11 +130,6 @@ final class SimulatedNode {
     node.killSupervisor(of: uid, at: clock.read(in: cluster), into: &effects)
     perform(effects, in: cluster)
   }
-
-  /// Delays all of the agent's traffic, but not long enough to miss its heartbeat.
-  func slowDown(for duration: Duration) { client?.stall(for: duration) }
-
-  func breakConnection() { client?.breakConnections() }
 
   /// Delivers a tick even while the agent is down, because ticks also advance the containers.
   func tick(in cluster: SimulatedControlPlane) {

@@ -56,7 +56,6 @@ final class SimulatedProcess {
       deliver(.store(event), in: cluster)
     }
     component = ControlComponent(configuration)
-    cluster.counters.starts += 1
     if cluster.plan.killBeforeWrite > 0, !cluster.isFaultFree {
       writesBeforeKill = cluster.plan.killBeforeWrite - 1
     }

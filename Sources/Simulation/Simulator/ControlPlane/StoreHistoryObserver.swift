@@ -9,8 +9,6 @@ import ReconcilerKit
 struct StoreHistoryObserver {
   private(set) var view = ClusterView()
   private(set) var revision: Int64 = 1
-  /// The number of revisions that had changes.
-  private(set) var revisionCount = 0
 
   static let watch = WatchCreateRequest(
     key: Bytes([0]), rangeEnd: KeyRanges.unbounded, startRevision: 1)
@@ -34,7 +32,6 @@ struct StoreHistoryObserver {
         if let change = try apply(event) { changes.append(change) }
       }
       revision = first
-      revisionCount += 1
       onRevision(
         ObservedRevision(
           revision: first, at: times[Int(first)], changes: changes, view: view,

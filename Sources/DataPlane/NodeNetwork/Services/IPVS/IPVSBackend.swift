@@ -55,7 +55,7 @@ final class IPVSBackend: ProxyBackend {
 
   func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
   {
-    let differences = try syncSysctls() + firewall.synchronize(with: table)
+    let differences = try syncSysctls() + firewall.synchronize(with: table, now: now)
     let ports = try withProxyFailure(to: "read the host's routing rules") {
       try ExternalIPRouting(
         from: routing.rules(network.family), routing.routes(network.family), to: table,
@@ -74,7 +74,7 @@ final class IPVSBackend: ProxyBackend {
   }
 
   func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure) {
-    try firewall.apply(changes)
+    try firewall.apply(changes, now: now)
     try write(plan.apply(changes, now: now), ExternalIPRouting(changes))
     guard let nextDue, nextDue <= now else { return }
     try withProxyFailure(to: "delete drained endpoints from IPVS") {

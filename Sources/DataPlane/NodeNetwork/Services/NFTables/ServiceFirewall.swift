@@ -2,8 +2,9 @@ import Base
 import Linux
 import NodeNetworkCore
 
-/// Applies an `NFTablesPlan`. Its methods have the same semantics as those of `ProxyBackend`.
-final class ServiceFirewall {
+/// Writes the proxy's nftables table. In nftables mode, it is the entire backend. In IPVS mode, it
+/// only rejects connections and performs source NAT for `IPVSBackend`.
+final class ServiceFirewall: ProxyBackend {
   private var plan: NFTablesPlan
   private var writer: NFTableWriter
 
@@ -19,18 +20,22 @@ final class ServiceFirewall {
     }
   }
 
-  func synchronize(with table: [Frontend: VirtualService]) throws(ProxyFailure) -> Int {
+  func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
+  {
     let elements = plan.loadTable(table)
     return try withProxyFailure(to: "write the nftables table \(writer.name)") {
       try writer.synchronize(plan.layout, elements: elements)
     }
   }
 
-  func apply(_ changes: [ServiceTableChange]) throws(ProxyFailure) {
+  func apply(_ changes: [ServiceTableChange], now: Instant) throws(ProxyFailure) {
     try withProxyFailure(to: "update the nftables table \(writer.name)") {
       _ = try writer.commit(plan.apply(changes))
     }
   }
+
+  /// Nothing is drained, because conntrack keeps open connections on their endpoints.
+  var nextDue: Instant? { nil }
 
   func mayHaveDrifted() throws(ProxyFailure) -> Bool {
     try withProxyFailure(to: "check nftables for changes") { try writer.mayHaveDrifted() }

@@ -12,7 +12,7 @@ public import NodeNetworkCore
 public final class ProxyKernelWriter {
   let mode: ProxyMode
   private let lock: NetworkNamespaceLock
-  /// One stack for each IP family. IPv4 is first, because it creates the tunnel that both use.
+  /// The state of each IP family. IPv4 is first, because it creates the tunnel that both use.
   private var stacks: [IPFamilyState]
   private let settings: ProxySettings
   /// The socket stays open, because closing it blocks until nftables has freed deleted objects.
@@ -33,7 +33,7 @@ public final class ProxyKernelWriter {
       routes = try ClusterRoutes(network, mode: mode, settings)
       switch mode {
       case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
-      case .nftables: backend = try NFTablesBackend(network)
+      case .nftables: backend = try ServiceFirewall(network, mode: .nftables)
       }
     }
 
@@ -150,7 +150,7 @@ public final class ProxyKernelWriter {
   {
     if mode == nil { try ClusterRoutes.removeRoutesAndTunnels(family) }
     if mode != .ipvs { try IPVSBackend.removeKernelState(family) }
-    if mode != .nftables { try NFTablesBackend.removeKernelState(family) }
+    if mode != .nftables { try ServiceFirewall.removeTable(family, mode: .nftables) }
   }
 
   private func deleteConntrackEntries(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {
