@@ -57,9 +57,7 @@ extension Command {
   /// Waits for the active shutdown request, so that concurrent callers both see it complete.
   private static func waitForShutdown(
     _ files: ShutdownFiles, within timeMax: Duration, on loop: EventLoop
-  )
-    async throws
-  {
+  ) async throws {
     let responseTimeout = Duration.seconds(15)
     let stages: [(goal: [NodeShutdownRequest.Progress], limit: Duration, failure: String)] = [
       ([.stopping, .stopped, .reported], responseTimeout, "the node agent is not responding"),

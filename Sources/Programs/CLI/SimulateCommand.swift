@@ -4,8 +4,7 @@ import Simulator
 
 extension Command {
   static let simulate = Command(
-    "simulate",
-    summary: "Run deterministic fault-injection tests of Keelson itself."
+    "simulate", summary: "Run deterministic fault-injection tests of Keelson itself."
   ) {
     SimulationCommand.flags(command: "keelson simulate")
   } run: { flags, arguments in

@@ -60,9 +60,7 @@ extension SimulationWorld {
       } else {
         let events = try WatchResponse(decoding: bytes).events
         guard let old = events.compactMap(\.kv?.modRevision).first(where: { $0 <= minimumRevision })
-        else {
-          return
-        }
+        else { return }
         violations.append(
           "m\(number + 1) had revision \(minimumRevision) and tells \(old) as new after a start")
       }

@@ -67,9 +67,7 @@ extension SimulationWorld {
   }
 
   func connect(_ one: Int, _ other: Int) {
-    guard hosts[one].isRunning, hosts[other].isRunning, !links[one][other].isUp else {
-      return
-    }
+    guard hosts[one].isRunning, hosts[other].isRunning, !links[one][other].isUp else { return }
     let isReady =
       !links[one][other].isBlocked && !links[other][one].isBlocked
       && !links[one][other].isDisconnectPending && !links[other][one].isDisconnectPending
@@ -113,8 +111,7 @@ extension SimulationWorld {
         random.randomBool(Probability(3, in: 4))
         ? random.randomBelow(20) : random.randomBelow(3_000)
       queue.schedule(
-        .disconnected(
-          host: source, peer: target, connection: links[source][target].connection),
+        .disconnected(host: source, peer: target, connection: links[source][target].connection),
         after: .milliseconds(delay))
     }
     scheduleConnect(one, other)

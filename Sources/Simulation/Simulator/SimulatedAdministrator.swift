@@ -139,8 +139,7 @@ final class SimulatedAdministrator {
   /// Requests a replacement, as the process of a rejected member does.
   private func requestReplacement() {
     guard host.isVacant else { return }
-    world.deliver(
-      world.random.pick(world.hosts), .replacementRequested(host.id))
+    world.deliver(world.random.pick(world.hosts), .replacementRequested(host.id))
     startReplacementMember(isLearner: false)
   }
 

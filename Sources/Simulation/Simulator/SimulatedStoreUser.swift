@@ -32,9 +32,7 @@ extension SimulationWorld {
         of: number, using: Array(hosts.indices),
         within: .milliseconds(500 + random.randomBelow(9_000)))
     }
-    if !knownLeases.isEmpty, users[number].renewal == nil,
-      users[number].random.oneIn(8)
-    {
+    if !knownLeases.isEmpty, users[number].renewal == nil, users[number].random.oneIn(8) {
       renewLease(users[number].random.pick(knownLeases), by: number)
     }
     startCall(nextRequest(&users[number].random), by: number)

@@ -34,9 +34,8 @@ extension SimulationWorld {
       let response = try HashKVResponse(decoding: bytes)
       states.add(
         StateHashChecker.HashSample(
-          member: hosts[connections[connection].host].id,
-          compactRevision: response.compactRevision, revision: response.hashRevision,
-          hash: response.hash))
+          member: hosts[connections[connection].host].id, compactRevision: response.compactRevision,
+          revision: response.hashRevision, hash: response.hash))
       violations += states.violations
     } catch {
       violations.append("a hash that cannot be read: \(error)")

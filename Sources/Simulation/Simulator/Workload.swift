@@ -39,14 +39,12 @@ extension SimulationWorld {
 
   private func nextUniqueValue(_ random: inout PRNG) -> Bytes {
     nextValue += 1
-    let filler =
-      random.oneIn(10) ? random.randomBelow(1_500) : random.randomBelow(40)
+    let filler = random.oneIn(10) ? random.randomBelow(1_500) : random.randomBelow(40)
     return Bytes("v\(nextValue)" + String(repeating: ".", count: filler))
   }
 
   private func nextPut(_ key: Bytes, _ random: inout PRNG) -> PutRequest {
-    var put = PutRequest(
-      key: key, value: nextUniqueValue(&random), prevKv: random.oneIn(2))
+    var put = PutRequest(key: key, value: nextUniqueValue(&random), prevKv: random.oneIn(2))
     if !knownLeases.isEmpty, random.oneIn(3) {
       put.lease = random.pick(knownLeases)
       put.key = Bytes("lease\(random.randomBelow(3))")
@@ -56,13 +54,11 @@ extension SimulationWorld {
 
   private func nextDeletion(_ key: Bytes, _ random: inout PRNG) -> DeleteRangeRequest {
     DeleteRangeRequest(
-      key: key, rangeEnd: random.oneIn(5) ? Bytes("k9") : Bytes(),
-      prevKv: random.oneIn(2))
+      key: key, rangeEnd: random.oneIn(5) ? Bytes("k9") : Bytes(), prevKv: random.oneIn(2))
   }
 
   private func nextRange(_ random: inout PRNG) -> RangeRequest {
-    var range = RangeRequest(
-      key: "k", rangeEnd: "m", serializable: random.oneIn(4))
+    var range = RangeRequest(key: "k", rangeEnd: "m", serializable: random.oneIn(4))
     switch random.randomBelow(4) {
     case 0: range.limit = 1 + Int64(random.randomBelow(4))
     case 1: range.keysOnly = true

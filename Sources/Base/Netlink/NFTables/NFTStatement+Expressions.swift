@@ -89,9 +89,7 @@ extension NFTField {
   /// A prefix of whole bytes needs no mask: only these bytes are compared.
   fileprivate func comparisonExpressions(
     _ relation: NFTExpression.ComparisonOperator, _ range: IPRange
-  )
-    -> [NFTExpression]
-  {
+  ) -> [NFTExpression] {
     let first = range.first.octets
     let (bytes, remainingBits) = Int(range.prefixLength).quotientAndRemainder(dividingBy: 8)
     if bytes > 0, remainingBits == 0 {

@@ -91,8 +91,7 @@ struct BIRDProcess: Sendable {
   /// A response ends with a line that has a four-digit code and a space. Codes from 8000 are
   /// errors.
   private static func isResponseComplete(_ response: String) throws -> Bool {
-    guard response.utf8.last == UInt8(ascii: "\n"),
-      let line = response.split(byte: "\n").last,
+    guard response.utf8.last == UInt8(ascii: "\n"), let line = response.split(byte: "\n").last,
       let code = UInt16(line.prefix(4)), line.dropFirst(4).first == " "
     else { return false }
     guard code < 8000 else { throw Failure("bird reported: \(line.dropFirst(5))") }

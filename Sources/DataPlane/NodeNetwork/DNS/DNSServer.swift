@@ -67,8 +67,7 @@ public final class DNSServer {
     if port?.servesTCP == false {
       logger.warn(
         "cannot serve DNS over TCP; serving UDP only: "
-          + "\(DNSStartError.listening(settings.address, .addressInUse))"
-      )
+          + "\(DNSStartError.listening(settings.address, .addressInUse))")
     }
   }
 

@@ -38,7 +38,6 @@ final class UpstreamNetwork {
     return Socket(
       owning: try worker.runAndWait { () throws(Errno) in
         try Socket.connect(to: server).releaseDescriptor()
-      }
-    )
+      })
   }
 }

@@ -76,9 +76,7 @@ public struct NameServer {
       continueResolving(request, at: now, into: &effects)
     case .attemptEnded(let attempt, let outcome):
       guard let completed = forwarder.finishAttempt(attempt, outcome, at: now, into: &effects)
-      else {
-        return
-      }
+      else { return }
       cache.insert(completed.answer, for: attempt.lookup, at: now)
       let answer = cache.answer(to: attempt.lookup, at: now) ?? completed.answer.withTTL(seconds: 0)
       for request in completed.requests {

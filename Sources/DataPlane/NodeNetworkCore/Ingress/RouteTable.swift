@@ -143,9 +143,7 @@ public struct RouteTable: Equatable, Sendable {
 
   private mutating func addCertificate(
     _ certificate: IngressRecord.Certificate, _ status: CertificateStatus?
-  )
-    -> [IngressFault]
-  {
+  ) -> [IngressFault] {
     switch status {
     case nil: preconditionFailure("every certificate has a verdict")
     case .rejected(let reason):

@@ -50,8 +50,7 @@ extension Command {
 
   private static let composeRestart = composeSubcommand(
     "restart", "Restart the services' containers."
-  ) {
-    flags in
+  ) { flags in
     flags.declareGracePeriod()
     flags.declare("no-deps", .boolean, help: "do not restart dependent services")
   } run: {

@@ -68,8 +68,7 @@ extension Command {
 
   private static let composeVersion = composeSubcommand(
     "version", "Print the version.", operands: ""
-  ) {
-    flags in
+  ) { flags in
     flags.declare("short", .boolean, help: "print only the version number")
     flags.declare(
       "format", letter: "f", .text, default: "pretty", help: "output format: pretty or json")

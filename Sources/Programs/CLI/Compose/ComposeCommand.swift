@@ -46,8 +46,7 @@ extension Command {
   ) { flags in
     flags.declare(
       "volumes", letter: "v", .boolean,
-      help: "also delete the named volumes declared in the Compose file"
-    )
+      help: "also delete the named volumes declared in the Compose file")
     flags.declare(
       "remove-orphans", .boolean,
       help: "also remove services that are not defined in the Compose file")

@@ -148,8 +148,7 @@ struct ComposeInvocation: Sendable {
     guard namespace?["metadata"]?["labels"]?[SwarmMetadata.managed]?.string == nil else {
       throw CommandError(
         "the project's namespace \(access.name) is already used by `keelson stack` or "
-          + "`keelson service`",
-        advice: "choose another project name with -p NAME")
+          + "`keelson service`", advice: "choose another project name with -p NAME")
     }
     return access
   }

@@ -37,9 +37,7 @@ extension DemoSession {
   @discardableResult
   func watch(
     _ kind: Kind, _ name: String, for expectation: String, until condition: (JSONValue) -> Bool
-  )
-    async throws -> JSONValue
-  {
+  ) async throws -> JSONValue {
     let path = watchPath(kind, name)
     return try await watch(path, for: expectation, until: { $0.contains(where: condition) })[0]
   }

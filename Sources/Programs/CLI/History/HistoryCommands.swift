@@ -55,8 +55,7 @@ extension Command {
   } runAsync: { values, loop in
     guard values.isGiven("from") else {
       throw InvalidFlagError(
-        "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'"
-      )
+        "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'")
     }
     let query = try HistoryQuery(values, passing: ["from", "to"], loop: loop)
     try values.show(
@@ -71,8 +70,7 @@ extension Command {
     .historyFlags("blame", operands: "KIND/NAME")
   } runAsync: { values, loop in
     let query = try HistoryQuery(values, passing: [], loop: loop)
-    try values.show(
-      .blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
+    try values.show(.blameReport(await query.send(.blame)), ifEmpty: "The object has no fields.")
     return 0
   }
 

@@ -38,8 +38,7 @@ extension Command {
     var flags = ImageSubcommand.makeFlags("build", operands: "NAME --from-host PROGRAM...")
     flags.declare(
       "from-host", .boolean,
-      help:
-        "required flag: copy the PROGRAM arguments from this host into the image")
+      help: "required flag: copy the PROGRAM arguments from this host into the image")
     return flags
   } run: { flags, arguments in
     ImageSubcommand.run(flags, arguments, operandsMin: 2) { values, images, _ in

@@ -15,8 +15,7 @@ import StoreClient
 extension Command {
   static let net = Command(
     CommandTable(
-      program: "keelson net", summary: "Troubleshoot network connectivity.",
-      rows: [netCheck]),
+      program: "keelson net", summary: "Troubleshoot network connectivity.", rows: [netCheck]),
     name: "net")
 
   private static let netCheck = Command(

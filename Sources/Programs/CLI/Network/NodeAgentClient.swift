@@ -36,8 +36,7 @@ struct NodeAgentClient: Sendable {
     let node = nodes.first { $0.meta.name == probe.node }?.json ?? JSONObject()
     let port = node["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
     guard let address = NodeRecord(node).addresses.first,
-      let port = port.flatMap(UInt16.init(exactly:)),
-      port > 0
+      let port = port.flatMap(UInt16.init(exactly:)), port > 0
     else { throw agentQueryError(of: probe, "the Node status does not include the agent's port") }
     let settings = ChannelSettings(tls: try makeTLSContext())
     let outcome = await withCheckedContinuation { continuation in
@@ -69,8 +68,7 @@ struct NodeAgentClient: Sendable {
   private func agentQueryError(of probe: NetworkProbe, _ reason: String) -> ObjectCommandError {
     ObjectCommandError(
       "error: cannot query the node agent on \(probe.node): \(reason)\n"
-        + "To diagnose the node, run 'keelson why node/\(probe.node)'."
-    )
+        + "To diagnose the node, run 'keelson why node/\(probe.node)'.")
   }
 
   private func makeTLSContext() throws -> TLSContext {
@@ -91,8 +89,7 @@ struct NodeAgentClient: Sendable {
         "error: cannot connect to the nodes without the API server's kubelet client "
           + "certificate.\nRun this command on a control plane host, or set "
           + "--kubelet-certificate-authority,\n--kubelet-client-certificate and "
-          + "--kubelet-client-key."
-      )
+          + "--kubelet-client-key.")
     }
     let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
     return try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))

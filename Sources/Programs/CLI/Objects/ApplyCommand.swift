@@ -9,9 +9,7 @@ import Registry
 import StoreClient
 
 extension Command {
-  static let apply = Command(
-    "apply", summary: "Create or update objects from manifest files."
-  ) {
+  static let apply = Command("apply", summary: "Create or update objects from manifest files.") {
     var flags = ObjectCommand.makeFlags("apply", operands: "(-f FILE | -k DIR)")
     ObjectCommand.declareFileFlags(&flags)
     APIServerAdmissionClient.declareFlags(&flags)
@@ -46,8 +44,7 @@ extension FlagSet {
   /// Declares the flags that `apply` and `plan` share.
   mutating func declareApplyModeFlags() {
     declare(
-      "server-side", .boolean,
-      help: "use server-side apply, which tracks the owner of each field")
+      "server-side", .boolean, help: "use server-side apply, which tracks the owner of each field")
     declare(
       "force-conflicts", .boolean,
       help: "with --server-side: overwrite fields owned by other field managers")

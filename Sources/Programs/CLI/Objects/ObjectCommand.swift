@@ -31,8 +31,7 @@ enum ObjectCommand {
   /// Returns the flags of a command that needs the store.
   static func storeFlags(_ name: String, operands: String) -> FlagSet {
     var flags = FlagSet(
-      command: "keelson \(name)", operands: operands,
-      environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
+      command: "keelson \(name)", operands: operands, environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
     flags.declare(
       "namespace", letter: "n", .text, default: "default",
       help: "namespace of the objects; through the API, that of the kubeconfig context if unset")

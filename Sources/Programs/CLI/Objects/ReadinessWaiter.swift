@@ -89,9 +89,7 @@ struct ReadinessWaiter {
 
   private func reportFailure(
     _ problem: String, explaining keys: [ObjectKey], in view: [ObjectKey: StoredObject]
-  )
-    async throws -> Int32
-  {
+  ) async throws -> Int32 {
     printError("error: \(problem); the changes were not rolled back")
     for key in keys.prefix(Self.explanationsMax) {
       guard let object = view[key]?.withKindName(as: key.kind) else { continue }

@@ -16,8 +16,7 @@ import Schemas
 
 extension Command {
   static let why = Command(
-    "why", summary: "Explain why an object is not ready, and how to fix it.",
-    operands: .objects
+    "why", summary: "Explain why an object is not ready, and how to fix it.", operands: .objects
   ) {
     var flags = ObjectCommand.makeFlags("why", operands: "(NAME | KIND/NAME... | KIND NAME...)")
     flags.declare(

@@ -9,8 +9,7 @@ extension Command {
     name: "app")
 
   private static let appNew = Command(
-    "new", summary: "Build an image from a directory, deploy it and expose it.",
-    operands: .files
+    "new", summary: "Build an image from a directory, deploy it and expose it.", operands: .files
   ) {
     var flags = FlagSet(command: "keelson app new", operands: "DIR")
     flags.declare(

@@ -109,8 +109,7 @@ struct DockerfileAppLauncher {
     {
       throw CommandError(
         "\(application.deployment) already exists and was built from the directory \(other)",
-        advice:
-          "to keep the existing application, choose another --name; "
+        advice: "to keep the existing application, choose another --name; "
           + "to replace it, pass --name \(application.name)")
     }
     for address in [application.deployment, application.service, application.ingress] {

@@ -20,8 +20,7 @@ struct RolloutSession {
   private static let responseTimeout = Duration.seconds(15)
   private static let notResponding = CommandError(
     "the rollout controller is not responding",
-    advice: "check the status of the rollouts add-on with: keelson addon list rollouts"
-  )
+    advice: "check the status of the rollouts add-on with: keelson addon list rollouts")
 
   /// The operand is a name, optionally preceded by its kind, as with kubectl.
   init(_ values: FlagValues, loop: EventLoop) async throws {

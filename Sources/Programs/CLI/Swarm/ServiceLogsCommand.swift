@@ -7,8 +7,7 @@ import Linux
 extension Command {
   static let serviceLogs = swarmSubcommand(
     "service logs SERVICE", "Print the logs of a service's tasks."
-  ) {
-    flags in
+  ) { flags in
     flags.declare(
       "follow", letter: "f", .boolean, help: "stream the logs, including those of new tasks")
     flags.declare(

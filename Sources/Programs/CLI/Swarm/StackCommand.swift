@@ -13,8 +13,7 @@ extension Command {
 
   private static let stackDeploy = swarmSubcommand(
     "stack deploy STACK", "Create or update a stack."
-  ) {
-    flags in
+  ) { flags in
     flags.declare(
       "compose-file", letter: "c", .repeated,
       help: "path of a Compose file, or - for standard input (required)")
@@ -43,8 +42,7 @@ extension Command {
 
   private static let stackList = swarmSubcommand(
     "stack ls", "List the stacks.", flags: SwarmFlags.declareFormatFlag
-  ) {
-    call in
+  ) { call in
     let listing = DockerTable(stacksOf: try await call.swarm.services())
     for line in try listing.lines(format: call.values.text("format")) { printOutput(line) }
   }

@@ -36,8 +36,7 @@ extension Command {
 
   private static let nodeUpdate = swarmSubcommand(
     "node update NODE", "Change a node's labels or availability."
-  ) {
-    flags in
+  ) { flags in
     flags.declare(
       "availability", .text,
       help: "node availability: active (schedulable), pause (cordoned) or drain (cordoned, "

@@ -112,9 +112,7 @@ extension NetworkTrace {
     for (server, port) in path.servers.prefix(Self.probedMax) where isDirect {
       let endpoint = IPEndpoint(server.address, port: port)
       guard let failure = try probe(.connect(endpoint), on: node, in: path.client.pod).failure
-      else {
-        continue
-      }
+      else { continue }
       let nodes = Set([node, server.node ?? node]).sorted().joined(separator: " and ")
       throw TraceInterruption(
         .packets,

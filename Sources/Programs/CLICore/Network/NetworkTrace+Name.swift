@@ -70,8 +70,7 @@ extension NetworkTrace {
   ) -> TraceInterruption {
     if let service {
       return TraceInterruption(
-        .name, "\(name) has no \(family) address, although \(service.title) exists",
-        about: service)
+        .name, "\(name) has no \(family) address, although \(service.title) exists", about: service)
     }
     let services = snapshot[.service]
     var text = "cannot resolve the name \(name)"

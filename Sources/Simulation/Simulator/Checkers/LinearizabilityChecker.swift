@@ -105,8 +105,7 @@ struct LinearizabilityChecker {
       guard case .answered(let response, _) = operation.outcome else { continue }
       let floor = times.highestKnownRevision(at: operation.startedAt)
       if response.revision < floor || (response.createdRevision && response.revision == floor) {
-        result.violations.append(
-          "stale: revision \(floor) was known when this began: \(operation)")
+        result.violations.append("stale: revision \(floor) was known when this began: \(operation)")
       }
     }
   }

@@ -50,8 +50,7 @@ struct ModelStore {
     var events: [Event] = []
 
     private func sortedKeyValues(_ start: Bytes, _ end: Bytes) -> [KeyValue] {
-      keys.values.filter { ModelStore.isKey($0.key, within: start, end) }
-        .sorted { $0.key < $1.key }
+      keys.values.filter { ModelStore.isKey($0.key, within: start, end) }.sorted { $0.key < $1.key }
     }
 
     func range(_ request: RangeRequest) -> RangeResponse {
@@ -81,8 +80,7 @@ struct ModelStore {
     mutating func delete(_ request: DeleteRangeRequest) -> DeleteRangeResponse {
       let found = sortedKeyValues(request.key, request.rangeEnd)
       for kv in found { remove(kv) }
-      return DeleteRangeResponse(
-        deleted: Int64(found.count), prevKvs: request.prevKv ? found : [])
+      return DeleteRangeResponse(deleted: Int64(found.count), prevKvs: request.prevKv ? found : [])
     }
 
     mutating func endLease(_ id: Int64) {
@@ -93,8 +91,7 @@ struct ModelStore {
 
     private mutating func remove(_ kv: KeyValue) {
       keys[kv.key] = nil
-      events.append(
-        Event(type: .delete, kv: KeyValue(key: kv.key, modRevision: main), prevKv: kv))
+      events.append(Event(type: .delete, kv: KeyValue(key: kv.key, modRevision: main), prevKv: kv))
     }
 
     mutating func applyTxn(_ request: TxnRequest) -> TxnResponse {

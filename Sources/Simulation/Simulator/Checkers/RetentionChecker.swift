@@ -39,9 +39,7 @@ struct RetentionChecker: Sendable {
 
   /// Checks that a member that has compacted up to `revision` retains no history older than
   /// `retentionMax`. The member must have had a leader for `retentionMax`.
-  mutating func checkRetained(
-    since revision: Int64, at now: Instant, creationTimes: [Instant]
-  ) {
+  mutating func checkRetained(since revision: Int64, at now: Instant, creationTimes: [Instant]) {
     guard retention != nil else { return }
     let old = creationTimes.lastIndex { now - $0 > retentionMax } ?? 0
     // There is nothing to compact in revision 1.

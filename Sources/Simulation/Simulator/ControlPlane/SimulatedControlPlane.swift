@@ -191,8 +191,7 @@ final class SimulatedControlPlane {
   /// through another member.
   private func handleCompaction(from oldest: Int64, at host: Int) {
     guard oldest <= observer.revision + 1 else {
-      world.violations.append(
-        "revision \(observer.revision + 1) is compacted and was never shown")
+      world.violations.append("revision \(observer.revision + 1) is compacted and was never shown")
       return
     }
     startObserverWatch(from: observer.revision + 1, by: observerClients[host])

@@ -135,9 +135,7 @@ final class SimulatedProcess {
   ) {
     let incarnation = incarnation
     for (position, effect) in zip(effects.indices, effects) {
-      if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection,
-        !countWrite(in: cluster)
-      {
+      if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection, !countWrite(in: cluster) {
         if isPaused { pendingEffects += effects[position...] }
         return
       }

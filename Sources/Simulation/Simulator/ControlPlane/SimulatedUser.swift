@@ -56,9 +56,7 @@ final class SimulatedUser {
     let observer = cluster.observer
     guard pending == nil, observer.revision >= requiredRevision,
       cluster.world.queue.now >= pausedUntil
-    else {
-      return
-    }
+    else { return }
     for recurringAction in recurringActions {
       guard let step = withActionContext(recurringAction, in: cluster) else { continue }
       return send(step, isAction: false, in: cluster)

@@ -94,10 +94,7 @@ struct UserScript {
     case 50..<55 where workloads[position].kind == .deployment:
       changeWorkload(position) { $0.isPaused.toggle() }
     case 55..<63:
-      actions.append(
-        .deletePod(
-          of: workloads[position], graceSeconds: random.oneIn(3) ? 0 : nil)
-      )
+      actions.append(.deletePod(of: workloads[position], graceSeconds: random.oneIn(3) ? 0 : nil))
     case 63..<71 where scope.hasGarbageCollection: replaceWorkload(position, &random)
     case 71..<78:
       actions += [.addFinalizer(workloads[position], isPod: true)]
@@ -119,8 +116,7 @@ struct UserScript {
   /// Deletes a workload. Its orphans are adopted by the next workload with the same kind and name.
   private mutating func replaceWorkload(_ position: Int, _ random: inout PRNG) {
     let old = workloads.remove(at: position)
-    let propagation: DeleteOptions.Propagation =
-      random.pick([.background, .foreground, .orphan])
+    let propagation: DeleteOptions.Propagation = random.pick([.background, .foreground, .orphan])
     let hasFinalizer = random.oneIn(3)
     if hasFinalizer { actions.append(.addFinalizer(old, isPod: false)) }
     actions.append(.delete(old, propagation))

@@ -5,9 +5,7 @@ extension LifecycleRun {
   /// Injects a power failure, a partition, a clock jump or a kill, or ends such a fault.
   mutating func injectFault() {
     guard let host = randomElement(cluster.hosts.indices.filter { !cluster.hosts[$0].isDestroyed })
-    else {
-      return
-    }
+    else { return }
     switch random.randomBelow(8) {
     case 0: if cluster.hosts[host].isPowered { powerOff(host) }
     case 1, 2: powerOn(host)

@@ -9,8 +9,7 @@ enum LifecycleOperation: CaseIterable {
 
 extension LifecycleRun {
   mutating func startCluster() {
-    cluster.certificateSettings.leafValidity =
-      .seconds(86_400) * random.pick([90, 365, 365, 730])
+    cluster.certificateSettings.leafValidity = .seconds(86_400) * random.pick([90, 365, 365, 730])
     cluster.certificateSettings.caValidity =
       cluster.certificateSettings.leafValidity * (4 + random.randomBelow(3))
     cluster.hasSingleCA = random.oneIn(5)

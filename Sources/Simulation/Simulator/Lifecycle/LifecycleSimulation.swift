@@ -81,9 +81,7 @@ public enum LifecycleSimulation {
       let command = run.random.oneIn(4) ? run.command : nil
       guard let actor = command ?? run.randomElement(run.actors),
         let effect = run.runUntilNextChange(actor)
-      else {
-        continue
-      }
+      else { continue }
       report.effects += 1
       if let violation = run.cluster.violation { return violation }
       for losesPower in crashesEverywhere ? [false, true] : [] {

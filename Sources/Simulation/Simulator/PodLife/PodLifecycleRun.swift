@@ -45,10 +45,8 @@ struct PodLifecycleRun {
     var configuration = HollowNode.Configuration(node: keys.node, seed: random.next())
     configuration.agent.isHollow = false
     configuration.host.delayMillisecondsMax = random.pick([0, 30, 30])
-    configuration.host.failures =
-      random.oneIn(3) ? Probability(1, in: 6) : .never
-    configuration.runtime.unobservedExits =
-      random.oneIn(3) ? .always : .never
+    configuration.host.failures = random.oneIn(3) ? Probability(1, in: 6) : .never
+    configuration.runtime.unobservedExits = random.oneIn(3) ? .always : .never
     let hasExits = script.restartPolicy != "Always" && random.oneIn(2)
     configuration.runtime.exits = hasExits ? Probability(1, in: 2) : .never
     configuration.runtime.runMillisecondsMax = 500

@@ -35,8 +35,7 @@ struct PodScript {
     }
     mainContainers = (0...random.randomBelow(2)).map { "main-\($0)" }
     hasHooks = random.oneIn(2)
-    lifetime =
-      random.oneIn(3) ? .milliseconds(random.randomBelow(200)) : nil
+    lifetime = random.oneIn(3) ? .milliseconds(random.randomBelow(200)) : nil
     isDeletedByForce = random.oneIn(3)
     let extraEdits = (0..<(isProcess ? 0 : random.randomBelow(3))).map { _ in
       random.pick(Edit.allCases)

@@ -13,8 +13,7 @@ struct ProxyMetrics {
   init(mode: String) {
     writeSeconds = registry.histogram(
       "kubeproxy_sync_proxy_rules_duration_seconds",
-      help: "Duration of one sync of the proxy rules, in seconds"
-    )
+      help: "Duration of one sync of the proxy rules, in seconds")
     lastWrite = registry.gauge(
       "kubeproxy_sync_proxy_rules_last_timestamp_seconds",
       help: "Time of the last successful sync of the proxy rules")

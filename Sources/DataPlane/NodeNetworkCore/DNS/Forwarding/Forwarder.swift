@@ -128,9 +128,7 @@ struct Forwarder {
   ) {
     let (upstream, name) = (attempt.upstream, attempt.lookup.question.name)
     guard let question = withUpstreams(for: name, { $0.recordFailure(of: upstream, at: now) })
-    else {
-      return
-    }
+    else { return }
     let fields = [["upstream", upstream], ["reason", reason]]
     let text = "upstream DNS server is not responding"
     effects.append(.log(LogMessage(isWarning: true, text: text, fields: fields)))

@@ -19,8 +19,7 @@ public struct ConntrackSetting: Equatable, Sendable {
         name: "nf_conntrack_tcp_timeout_established", value: 86_400, kernelDefault: 432_000),
       // Keep half-closed connections for longer, because a response that follows the client's FIN
       // needs the connection's address translation.
-      ConntrackSetting(
-        name: "nf_conntrack_tcp_timeout_close_wait", value: 3600, kernelDefault: 60),
+      ConntrackSetting(name: "nf_conntrack_tcp_timeout_close_wait", value: 3600, kernelDefault: 60),
     ]
   }
 

@@ -31,9 +31,7 @@ struct PeerSelection {
     for (name, node) in nodes.sorted(by: { $0.key < $1.key }) {
       guard let address = node.addresses.first(of: network.family),
         let range = node.podRanges.first(of: network.family), !address.isLoopback
-      else {
-        continue
-      }
+      else { continue }
       let peer = PeerNode(
         name: name, address: address, podRange: range, tunnelEndpoint: node.addresses.first?.ipv4)
       if hostAddresses.contains(address) {

@@ -111,8 +111,7 @@ struct NodeTopology {
   /// Returns whether an address can belong to a host or a pod. The API accepts some others, such as
   /// multicast addresses. IPVS rejects those, which must not block the entire table.
   private func isUsableAddress(_ address: IPAddress) -> Bool {
-    address.family == network.family && address.isUnicast
-      && !network.isServiceAddress(address)
+    address.family == network.family && address.isUnicast && !network.isServiceAddress(address)
   }
 
   // MARK: - Backends

@@ -3,8 +3,7 @@ import Objects
 
 extension Demonstration {
   static let discovery = Demonstration(
-    name: "discovery",
-    summary: "A client resolves a Service by name and reaches all of its pods.",
+    name: "discovery", summary: "A client resolves a Service by name and reaches all of its pods.",
     needsContainers: true
   ) { session in
     let serving = "mkdir /www; hostname >/www/index.html; httpd -h /www; "

@@ -42,9 +42,7 @@ extension DemoSession {
   /// Changes the version, prints each change in ready pods, and fails if too few are ever ready.
   fileprivate func rollOut(
     to version: String, for goal: String, until condition: ([DemoPod]) -> Bool
-  )
-    async throws
-  {
+  ) async throws {
     var states: [[String]] = []
     try await watchPods(of: "web", for: goal) {
       try await patch(

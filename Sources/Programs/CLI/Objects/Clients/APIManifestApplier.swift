@@ -26,9 +26,7 @@ struct APIManifestApplier {
 
   func applyManifests(
     _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApplyPlanner.Outcome) -> Void
-  )
-    async throws
-  {
+  ) async throws {
     try ManifestFiles.throwIfAny(await dryRunProblems(of: manifests))
     var warnings = WarningPrinter()
     let definitions = Set(manifests.filter { $0.kind == .customResourceDefinition }.map(\.name))

@@ -66,9 +66,7 @@ struct AvailabilityChecker: HistoryChecker {
     let available = view.activePods(ofDeployment: uid).filter(\.isAvailable).count
     let replicas = deployment.specReplicas ?? 1
     if available >= replicas, !Self.isScalingDown(uid, view) { states[uid]?.losses = 0 }
-    guard let old = change.old, old.isAvailable, change.new?.isAvailable != true else {
-      return nil
-    }
+    guard let old = change.old, old.isAvailable, change.new?.isAvailable != true else { return nil }
     let set = old.meta.controller?.uid ?? ""
     let isExpendable = expendablePods[set]?.contains(old.meta.uid) ?? false
     guard change.isDeletion, !moment.isWrittenByUser, !isExpendable,
@@ -95,8 +93,7 @@ struct AvailabilityChecker: HistoryChecker {
   /// Whether the pod's node is missing, has no heartbeat or has a NoExecute taint, or its namespace
   /// is being deleted.
   private static func isLostToExternalCause(_ pod: StoredObject, _ view: ClusterView) -> Bool {
-    guard let node = pod.pod?.node,
-      let object = view[ObjectKey(.node, name: node)],
+    guard let node = pod.pod?.node, let object = view[ObjectKey(.node, name: node)],
       view[.heartbeat(node)] != nil,
       let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
     else { return true }

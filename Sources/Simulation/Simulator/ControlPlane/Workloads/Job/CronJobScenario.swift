@@ -30,9 +30,7 @@ struct CronJobScenario: WorkloadScenario {
     for key in keys {
       let started = UserAction.wait(until: "\(key.name) has gone on") { view in
         guard let last = view[key]?.lastScheduleTime, let createdAt = view[key]?.meta.creationTime
-        else {
-          return false
-        }
+        else { return false }
         return last > createdAt
       }
       actions += [started, .edit(key, as: BatchV1.CronJob.self) { $0.spec.suspend = true }]

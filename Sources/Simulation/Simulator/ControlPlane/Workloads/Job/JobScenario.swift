@@ -51,8 +51,7 @@ struct JobScenario: WorkloadScenario {
     spec.completions = 3
     spec.parallelism = Int64(1 + random.randomBelow(2))
     spec.backoffLimit = 50
-    spec.podReplacementPolicy =
-      random.oneIn(2) ? "Failed" : "TerminatingOrFailed"
+    spec.podReplacementPolicy = random.oneIn(2) ? "Failed" : "TerminatingOrFailed"
     spec.template = template(
       app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.randomBelow(8_000))
     return spec

@@ -48,8 +48,7 @@ struct PreemptionScenario: WorkloadScenario {
       .create(ObjectKey(.priorityClass, name: "high"), ["value": 1000]),
       .create(
         ObjectKey(.priorityClass, name: "polite"), ["value": 1000, "preemptionPolicy": "Never"]),
-      .create(
-        .inDefault(.podDisruptionBudget, "kept"), ["spec": budget]),
+      .create(.inDefault(.podDisruptionBudget, "kept"), ["spec": budget]),
       Self.createWorkload(.kept, replicas: 2), Self.createWorkload(.batch, replicas: capacity - 2),
       .wait(until: "the cluster is full") {
         $0.objects(.pod).count(where: \.isAvailable) == capacity
@@ -94,7 +93,6 @@ struct PreemptionScenario: WorkloadScenario {
       "replicas": .number(Int64(replicas)), "template": template.value,
       "selector": ["matchLabels": ["app": .string(role.rawValue)]],
     ]
-    return .create(
-      .inDefault(.replicaSet, role.rawValue), ["spec": spec])
+    return .create(.inDefault(.replicaSet, role.rawValue), ["spec": spec])
   }
 }

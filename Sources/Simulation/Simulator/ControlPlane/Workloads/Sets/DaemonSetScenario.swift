@@ -61,8 +61,7 @@ struct DaemonSetScenario: RollingUpdateScenario {
       expected: lastNodes.map { "\($0) \(lastImage) ready=true" },
       found: cluster.view.objects(.pod).map {
         "\($0.pod?.node ?? "") \($0.firstImage) ready=\($0.isServing)"
-      })
-      + differences(of: counters, from: lastNodes.count, in: cluster.view)
+      }) + differences(of: counters, from: lastNodes.count, in: cluster.view)
       + (misscheduled == 0 ? [] : ["numberMisscheduled is not 0"])
   }
 }
