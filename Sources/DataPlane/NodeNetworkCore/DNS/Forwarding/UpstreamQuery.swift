@@ -49,7 +49,7 @@ public struct UpstreamQuery: Sendable {
     guard header.answer.isConclusive else { return .answered(header.answer) }
     guard let response = try? DNSMessage(decoding: bytes), response.question == query.question
     else { return .ignored }
-    // A server that is neither recursive nor authoritative only returns a referral (RFC 2308 §2.2).
+    // A server that is neither recursive nor authoritative returns a referral (RFC 2308 §2.2).
     let isReferral =
       response.answer.code == .noError && response.answer.records.isEmpty
       && response.flags.isDisjoint(with: [.authoritative, .recursionAvailable])
