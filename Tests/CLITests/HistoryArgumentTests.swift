@@ -34,7 +34,7 @@ import Testing
     #expect(try parameters("deploy/web -n shop")["namespace"] == "shop")
   }
 
-  @Test func `a selection without a name is not limited to the context's namespace`() throws {
+  @Test func `a history query without an object name ignores the context's namespace`() throws {
     #expect(try parameters("--user alice --since 10m") == ["user": "alice", "since": "10m"])
   }
 
@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test(arguments: ["deploy/a deploy/b", "deploy a b", "deploy/web -A", "-A -n shop"])
-  func `an ambiguous selection is rejected`(line: String) {
+  func `ambiguous history operands and namespace flags are rejected`(line: String) {
     #expect(throws: InvalidFlagError.self) { try parameters(line) }
   }
 
@@ -63,7 +63,7 @@ import Testing
   }
 
   @Test(arguments: ["90m", "2d", "977", "2026-12-31T20:30:00Z"])
-  func `a point that does not depend on the time zone is sent unchanged`(text: String) throws {
+  func `a time that does not depend on the time zone is sent unchanged`(text: String) throws {
     #expect(try HistoryQuery.normalizedTimeArgument(text) == text)
   }
 

@@ -14,10 +14,8 @@ struct PreRestartState {
   /// The minimum revision that the current process must serve.
   private(set) var minimumRevision: Int64 = 0
 
-  init() {}
-
-  /// The state of a member that joins a cluster at this revision, and must not serve an older one.
-  init(joiningAt revision: Int64) {
+  /// A member that joins an existing cluster at `revision` must not serve an older one.
+  init(joiningAt revision: Int64 = 0) {
     minimumRevision = revision
   }
 
@@ -43,12 +41,10 @@ extension SimulationWorld {
       .firstCaller(number, minimumRevision: hosts[number].preRestartState.minimumRevision),
       to: number)
     let range = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
-    sendItem(
-      .request(nextOrigin(on: connection), .range, nil, body: range.encoded), on: connection)
+    sendRequest(.range, range.encoded, on: connection)
     let watch = WatchRequest(
       requestUnion: .create(WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]))))
-    sendItem(
-      .request(nextOrigin(on: connection), .watch, nil, body: watch.encoded), on: connection)
+    sendRequest(.watch, watch.encoded, on: connection)
   }
 
   func checkReplyAfterRestart(_ number: Int, _ minimumRevision: Int64, _ reply: Reply) {
@@ -57,7 +53,6 @@ extension SimulationWorld {
     do {
       if stream == 1 {
         let revision = try RangeResponse(decoding: bytes).header?.revision ?? 0
-        counters.firstResponses += 1
         guard revision < minimumRevision else { return }
         violations.append(
           "m\(number + 1) had revision \(minimumRevision) and answers with \(revision) after a start"
@@ -65,9 +60,7 @@ extension SimulationWorld {
       } else {
         let events = try WatchResponse(decoding: bytes).events
         guard let old = events.compactMap(\.kv?.modRevision).first(where: { $0 <= minimumRevision })
-        else {
-          return
-        }
+        else { return }
         violations.append(
           "m\(number + 1) had revision \(minimumRevision) and tells \(old) as new after a start")
       }

@@ -15,10 +15,6 @@ struct SimulatedStoreUser {
   /// been sent, and `left` is the number of remaining renewals.
   var renewal: (id: StoreCallID, lease: Int64, since: Instant, left: Int)?
 
-  init(random: PRNG) {
-    self.random = random
-  }
-
   mutating func nextCallID() -> StoreCallID {
     nextCall += 1
     return StoreCallID(nextCall)
@@ -29,17 +25,15 @@ extension SimulationWorld {
   /// Runs one iteration of a user. Occasionally its process is replaced with a new one.
   func runUser(_ number: Int) {
     guard users[number].pending == nil, !isFaultFree else { return }
-    if users[number].client == nil || users[number].random.randomBool(Probability(1, in: 20)) {
+    if users[number].client == nil || users[number].random.oneIn(20) {
       users[number].client?.stop()
       users[number].renewal = nil
       users[number].client = makeClient(
         of: number, using: Array(hosts.indices),
         within: .milliseconds(500 + random.randomBelow(9_000)))
     }
-    if !knownLeases.isEmpty, users[number].renewal == nil,
-      users[number].random.randomBool(Probability(1, in: 8))
-    {
-      renewLease(knownLeases[users[number].random.randomBelow(knownLeases.count)], by: number)
+    if !knownLeases.isEmpty, users[number].renewal == nil, users[number].random.oneIn(8) {
+      renewLease(users[number].random.pick(knownLeases), by: number)
     }
     startCall(nextRequest(&users[number].random), by: number)
   }
@@ -63,7 +57,6 @@ extension SimulationWorld {
       ClientOperation(client: number, request: request, startedAt: queue.now))
     let id = users[number].nextCallID()
     users[number].pending = (id, history.operations.count - 1)
-    counters.calls += 1
     users[number].client?.handle(.call(id, request.unary))
   }
 
@@ -110,7 +103,6 @@ extension SimulationWorld {
         violations.append("an answer that cannot be read: \(error)")
       }
     case .failure(.status(let status)):
-      counters.rejections += 1
       switch status.code {
       // InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition and OutOfRange are
       // returned before anything is changed. No other rejection is expected here.
@@ -139,7 +131,7 @@ extension SimulationWorld {
     users[number].client?.handle(.keepAlive(id, lease: lease))
   }
 
-  /// A failure ends the lease's renewals.
+  /// Records the response to a lease keep-alive. A failure ends the renewals.
   private func handleRenewal(_ result: Result<Bytes, StoreError>, by number: Int) {
     guard case .success(let responseBytes) = result, let renewal = users[number].renewal else {
       users[number].renewal = nil

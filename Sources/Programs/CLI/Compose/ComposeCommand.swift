@@ -46,8 +46,7 @@ extension Command {
   ) { flags in
     flags.declare(
       "volumes", letter: "v", .boolean,
-      help: "also delete the named volumes declared in the Compose file"
-    )
+      help: "also delete the named volumes declared in the Compose file")
     flags.declare(
       "remove-orphans", .boolean,
       help: "also remove services that are not defined in the Compose file")
@@ -117,14 +116,11 @@ extension Command {
       flags.declareAPIAccessFlags()
       return flags
     } run: { flags, arguments in
-      runCommand(
-        flags,
+      let words =
         operands.contains("COMMAND") ? insertingFlagTerminator(flags, in: arguments) : arguments
-      ) { values in
-        runOnEventLoop { loop in
-          try await run(ComposeInvocation(values: values, loop: loop))
-          return 0
-        }
+      return runAsyncCommand(flags, words) { values, loop in
+        try await run(ComposeInvocation(values: values, loop: loop))
+        return 0
       }
     }
   }

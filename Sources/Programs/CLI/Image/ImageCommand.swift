@@ -38,8 +38,7 @@ extension Command {
     var flags = ImageSubcommand.makeFlags("build", operands: "NAME --from-host PROGRAM...")
     flags.declare(
       "from-host", .boolean,
-      help:
-        "required flag: copy the PROGRAM arguments from this host into the image")
+      help: "required flag: copy the PROGRAM arguments from this host into the image")
     return flags
   } run: { flags, arguments in
     ImageSubcommand.run(flags, arguments, operandsMin: 2) { values, images, _ in
@@ -138,7 +137,7 @@ extension Command {
 
 /// The flags, directories and exit codes that all subcommands of `keelson image` share.
 private enum ImageSubcommand {
-  /// The command line is incomplete, so the usage is printed.
+  /// An error for an incomplete command line. It causes the usage to be printed.
   struct UsageError: Error {}
 
   static func makeFlags(_ name: String, operands: String) -> FlagSet {

@@ -31,8 +31,7 @@ enum ObjectCommand {
   /// Returns the flags of a command that needs the store.
   static func storeFlags(_ name: String, operands: String) -> FlagSet {
     var flags = FlagSet(
-      command: "keelson \(name)", operands: operands,
-      environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
+      command: "keelson \(name)", operands: operands, environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
     flags.declare(
       "namespace", letter: "n", .text, default: "default",
       help: "namespace of the objects; through the API, that of the kubeconfig context if unset")
@@ -116,11 +115,15 @@ enum ObjectCommand {
       printOutput(flags.usage, terminator: "")
       return 0
     }
-    do { return try body(parse(flags, arguments)) } catch let error as FlagError {
+    do {
+      return try body(parse(flags, arguments))
+    } catch let error as FlagError {
       printError("error: \(error)\nSee '\(flags.command) --help' for usage.")
-    } catch let failure as ObjectCommandError { printError(failure.message) } catch let failure
-      as InvalidFlagError
-    { printError("error: \(failure.message)") } catch let failure as CommandFailure {
+    } catch let failure as ObjectCommandError {
+      printError(failure.message)
+    } catch let failure as InvalidFlagError {
+      printError("error: \(failure.message)")
+    } catch let failure as CommandFailure {
       printError("error: \(failure.message)")
       if let hint = failure.hint { printError(hint) }
     } catch let rejection as Rejection {

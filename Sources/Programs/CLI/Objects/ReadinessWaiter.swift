@@ -9,7 +9,7 @@ import ReconcilerKit
 import Reconcilers
 import Registry
 
-/// The wait of `keelson apply --wait`. It prints each object's state whenever that changes.
+/// Implements `keelson apply --wait`: polls the objects, and prints each change of readiness.
 struct ReadinessWaiter {
   let client: any ObjectClient
   let loop: EventLoop
@@ -89,9 +89,7 @@ struct ReadinessWaiter {
 
   private func reportFailure(
     _ problem: String, explaining keys: [ObjectKey], in view: [ObjectKey: StoredObject]
-  )
-    async throws -> Int32
-  {
+  ) async throws -> Int32 {
     printError("error: \(problem); the changes were not rolled back")
     for key in keys.prefix(Self.explanationsMax) {
       guard let object = view[key]?.withKindName(as: key.kind) else { continue }

@@ -11,7 +11,7 @@ import KubeClientCore
 import Linux
 import Transport
 
-/// One run of `keelson app new` for a directory with a Dockerfile.
+/// Builds and deploys a directory that has a Dockerfile, for `keelson app new`.
 struct DockerfileAppLauncher {
   private let directory: String
   private let values: FlagValues
@@ -109,8 +109,7 @@ struct DockerfileAppLauncher {
     {
       throw CommandError(
         "\(application.deployment) already exists and was built from the directory \(other)",
-        advice:
-          "to keep the existing application, choose another --name; "
+        advice: "to keep the existing application, choose another --name; "
           + "to replace it, pass --name \(application.name)")
     }
     for address in [application.deployment, application.service, application.ingress] {

@@ -23,26 +23,20 @@ struct ModelStore {
     case .range(let range): response = .range(pending.range(range))
     case .compact, .leaseGrant, .leaseTimeToLive: response = nil
     }
-    commit(pending)
+    if !pending.events.isEmpty {
+      keys = pending.keys
+      revision += 1
+    }
     return (response, pending.events)
   }
 
   /// Deletes all keys of a lease in one revision.
   mutating func endLease(_ id: Int64) -> [Event] {
-    var pending = Transaction(keys: keys, main: revision + 1)
-    pending.endLease(id)
-    commit(pending)
-    return pending.events
+    apply(.leaseRevoke(LeaseRevokeRequest(id: id))).events
   }
 
   /// The IDs of the leases that have keys, in ascending order.
   var leases: [Int64] { Set(keys.values.map(\.lease)).subtracting([0]).sorted() }
-
-  private mutating func commit(_ pending: Transaction) {
-    guard !pending.events.isEmpty else { return }
-    keys = pending.keys
-    revision += 1
-  }
 
   static func isKey(_ key: Bytes, within start: Bytes, _ end: Bytes) -> Bool {
     if end.isEmpty { return key == start }
@@ -55,14 +49,8 @@ struct ModelStore {
     let main: Int64
     var events: [Event] = []
 
-    init(keys: [Bytes: KeyValue], main: Int64) {
-      self.keys = keys
-      self.main = main
-    }
-
     private func sortedKeyValues(_ start: Bytes, _ end: Bytes) -> [KeyValue] {
-      keys.values.filter { ModelStore.isKey($0.key, within: start, end) }
-        .sorted { $0.key < $1.key }
+      keys.values.filter { ModelStore.isKey($0.key, within: start, end) }.sorted { $0.key < $1.key }
     }
 
     func range(_ request: RangeRequest) -> RangeResponse {
@@ -92,8 +80,7 @@ struct ModelStore {
     mutating func delete(_ request: DeleteRangeRequest) -> DeleteRangeResponse {
       let found = sortedKeyValues(request.key, request.rangeEnd)
       for kv in found { remove(kv) }
-      return DeleteRangeResponse(
-        deleted: Int64(found.count), prevKvs: request.prevKv ? found : [])
+      return DeleteRangeResponse(deleted: Int64(found.count), prevKvs: request.prevKv ? found : [])
     }
 
     mutating func endLease(_ id: Int64) {
@@ -104,23 +91,20 @@ struct ModelStore {
 
     private mutating func remove(_ kv: KeyValue) {
       keys[kv.key] = nil
-      events.append(
-        Event(type: .delete, kv: KeyValue(key: kv.key, modRevision: main), prevKv: kv))
+      events.append(Event(type: .delete, kv: KeyValue(key: kv.key, modRevision: main), prevKv: kv))
     }
 
     mutating func applyTxn(_ request: TxnRequest) -> TxnResponse {
       let succeeded = request.compare.allSatisfy(isSatisfied)
-      var response = TxnResponse(succeeded: succeeded)
-      for operation in succeeded ? request.success : request.failure {
-        switch operation.request {
-        case .range(let inner): response.responses.append(.init(response: .range(range(inner))))
-        case .put(let inner): response.responses.append(.init(response: .put(put(inner))))
-        case .deleteRange(let inner):
-          response.responses.append(.init(response: .deleteRange(delete(inner))))
+      let responses: [ResponseOp] = (succeeded ? request.success : request.failure).map {
+        switch $0.request {
+        case .range(let inner): ResponseOp(response: .range(range(inner)))
+        case .put(let inner): ResponseOp(response: .put(put(inner)))
+        case .deleteRange(let inner): ResponseOp(response: .deleteRange(delete(inner)))
         case .txn, nil: preconditionFailure("the workload nests no transactions")
         }
       }
-      return response
+      return TxnResponse(succeeded: succeeded, responses: responses)
     }
 
     private func isSatisfied(_ compare: Compare) -> Bool {

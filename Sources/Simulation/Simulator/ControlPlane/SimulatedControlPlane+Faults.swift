@@ -5,13 +5,13 @@ extension SimulatedControlPlane {
   func injectFault() {
     guard !isFaultFree, !plan.faults.isEmpty else { return }
     counters.faults += 1
-    inject(plan.faults[world.random.randomBelow(plan.faults.count)])
+    inject(world.random.pick(plan.faults))
     schedule(.fault, after: .milliseconds(world.random.randomBelow(2 * plan.pauseBetweenFaults)))
   }
 
   private func inject(_ fault: ControlPlaneFaultPlan.Fault) {
-    let process = processes[world.random.randomBelow(processes.count)]
-    let node = nodes[world.random.randomBelow(nodes.count)]
+    let process = world.random.pick(processes)
+    let node = world.random.pick(nodes)
     logEvent("fault", "\(fault)", [["process", "\(process.number)"], ["node", node.name]])
     switch fault {
     case .killProcess: process.kill(in: self)
@@ -21,7 +21,7 @@ extension SimulatedControlPlane {
     case .stopProcess: process.stopGracefully(in: self)
     case .breakConnections:
       process.client?.breakConnections()
-      node.breakConnection()
+      node.client?.breakConnections()
     case .stallConnections:
       process.client?.stall(for: .milliseconds(500 + world.random.randomBelow(15_000)))
     case .laggardTakesOver:
@@ -40,7 +40,10 @@ extension SimulatedControlPlane {
       node.pause()
       schedule(
         .nodeResume(node.number), after: .milliseconds(500 + world.random.randomBelow(20_000)))
-    case .nodeSlow: node.slowDown(for: .milliseconds(1_000 + world.random.randomBelow(5_000)))
+    case .nodeSlow:
+      // The delay is too short for the node to miss its heartbeat.
+      let delay = Duration.milliseconds(1_000 + world.random.randomBelow(5_000))
+      node.client?.stall(for: delay)
     case .supervisorKilled: node.killSupervisor(in: self)
     }
   }
@@ -56,7 +59,7 @@ extension SimulatedControlPlane {
 
   /// Ends the faults: starts stopped processes and resumes paused ones.
   func endFaults() {
-    stopFaults()
+    isFaultFree = true
     world.endFaults()
     for process in processes {
       process.writesBeforeKill = nil

@@ -9,14 +9,12 @@ import ReconcilerKit
 struct StoreHistoryObserver {
   private(set) var view = ClusterView()
   private(set) var revision: Int64 = 1
-  /// The number of revisions that had changes.
-  private(set) var revisionCount = 0
 
   static let watch = WatchCreateRequest(
     key: Bytes([0]), rangeEnd: KeyRanges.unbounded, startRevision: 1)
 
-  /// Applies the events and calls `onRevision` for each revision, in order, with the resulting
-  /// view. `times` has the time at which each revision was first applied.
+  /// Applies the events and calls `onRevision` after each revision, in order. `times` has the time
+  /// at which each revision was first applied.
   mutating func process(
     _ events: [Event], times: [Instant], txnTracker: inout TxnTracker,
     onRevision: (ObservedRevision) -> Void
@@ -34,7 +32,6 @@ struct StoreHistoryObserver {
         if let change = try apply(event) { changes.append(change) }
       }
       revision = first
-      revisionCount += 1
       onRevision(
         ObservedRevision(
           revision: first, at: times[Int(first)], changes: changes, view: view,

@@ -13,8 +13,7 @@ struct ProxyMetrics {
   init(mode: String) {
     writeSeconds = registry.histogram(
       "kubeproxy_sync_proxy_rules_duration_seconds",
-      help: "Duration of one sync of the proxy rules, in seconds"
-    )
+      help: "Duration of one sync of the proxy rules, in seconds")
     lastWrite = registry.gauge(
       "kubeproxy_sync_proxy_rules_last_timestamp_seconds",
       help: "Time of the last successful sync of the proxy rules")
@@ -27,8 +26,8 @@ struct ProxyMetrics {
       "keelson_proxy_frontends", help: "Number of Service address, protocol and port combinations")
     revision = registry.gauge(
       "keelson_proxy_revision", help: "Latest store revision applied to the kernel")
-    registry.gauge("keelson_proxy_info", help: "The proxy mode in use", labels: ["mode": mode]).set(
-      1)
+    registry.gauge("keelson_proxy_info", help: "The proxy mode in use", labels: ["mode": mode])
+      .set(1)
     registry.addProcessMetrics()
   }
 }

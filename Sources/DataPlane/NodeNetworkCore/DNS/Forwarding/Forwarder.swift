@@ -128,13 +128,10 @@ struct Forwarder {
   ) {
     let (upstream, name) = (attempt.upstream, attempt.lookup.question.name)
     guard let question = withUpstreams(for: name, { $0.recordFailure(of: upstream, at: now) })
-    else {
-      return
-    }
+    else { return }
     let fields = [["upstream", upstream], ["reason", reason]]
-    effects.append(
-      .log(
-        LogMessage(isWarning: true, text: "upstream DNS server is not responding", fields: fields)))
+    let text = "upstream DNS server is not responding"
+    effects.append(.log(LogMessage(isWarning: true, text: text, fields: fields)))
     let lookup = DNSLookup(question: question)
     effects.append(
       .forward(UpstreamAttempt(lookup: lookup, upstream: upstream, timeout: Limits.timeout)))

@@ -7,17 +7,17 @@ import ReconcilerKit
 struct AvailabilityChecker: HistoryChecker {
   static let name = "availability"
 
-  private struct State {
+  private struct DeploymentState {
     var bounds = DeploymentBounds()
     /// The number of available pods lost to external causes.
     var losses = 0
   }
 
-  private var states: [String: State] = [:]
+  private var states: [String: DeploymentState] = [:]
   /// For each ReplicaSet, the minimum availability when it was last scaled down.
   private var minWhenScaledDown: [String: Int64] = [:]
-  /// For each ReplicaSet, its pods that were unavailable at that time. They may be deleted even if
-  /// they have become available since.
+  /// For each ReplicaSet, the pods that were unavailable when it was last scaled down. They may be
+  /// deleted even if they have become available since.
   private var expendablePods: [String: Set<String>] = [:]
 
   mutating func check(_ moment: ObservedRevision) -> String? {
@@ -38,7 +38,7 @@ struct AvailabilityChecker: HistoryChecker {
       if let old = change.old { states[old.meta.uid] = nil }
       return
     }
-    states[deployment.meta.uid, default: State()].bounds.record(deployment)
+    states[deployment.meta.uid, default: DeploymentState()].bounds.record(deployment)
   }
 
   private mutating func recordReplicaSet(_ change: ObservedRevision.Change, _ view: ClusterView) {
@@ -66,9 +66,7 @@ struct AvailabilityChecker: HistoryChecker {
     let available = view.activePods(ofDeployment: uid).filter(\.isAvailable).count
     let replicas = deployment.specReplicas ?? 1
     if available >= replicas, !Self.isScalingDown(uid, view) { states[uid]?.losses = 0 }
-    guard let old = change.old, old.isAvailable, change.new?.isAvailable != true else {
-      return nil
-    }
+    guard let old = change.old, old.isAvailable, change.new?.isAvailable != true else { return nil }
     let set = old.meta.controller?.uid ?? ""
     let isExpendable = expendablePods[set]?.contains(old.meta.uid) ?? false
     guard change.isDeletion, !moment.isWrittenByUser, !isExpendable,
@@ -95,8 +93,7 @@ struct AvailabilityChecker: HistoryChecker {
   /// Whether the pod's node is missing, has no heartbeat or has a NoExecute taint, or its namespace
   /// is being deleted.
   private static func isLostToExternalCause(_ pod: StoredObject, _ view: ClusterView) -> Bool {
-    guard let node = pod.pod?.node,
-      let object = view[ObjectKey(.node, name: node)],
+    guard let node = pod.pod?.node, let object = view[ObjectKey(.node, name: node)],
       view[.heartbeat(node)] != nil,
       let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
     else { return true }

@@ -48,12 +48,11 @@ struct PreemptionScenario: WorkloadScenario {
       .create(ObjectKey(.priorityClass, name: "high"), ["value": 1000]),
       .create(
         ObjectKey(.priorityClass, name: "polite"), ["value": 1000, "preemptionPolicy": "Never"]),
-      .create(
-        ObjectKey(.podDisruptionBudget, namespace: "default", name: "kept"), ["spec": budget]),
+      .create(.inDefault(.podDisruptionBudget, "kept"), ["spec": budget]),
       Self.createWorkload(.kept, replicas: 2), Self.createWorkload(.batch, replicas: capacity - 2),
       .wait(until: "the cluster is full") {
         $0.objects(.pod).count(where: \.isAvailable) == capacity
-      }, Self.createWorkload([.fan, .loner, .polite][random.randomBelow(3)], replicas: 1),
+      }, Self.createWorkload(random.pick([.fan, .loner, .polite]), replicas: 1),
       .sleep(for: .seconds(random.randomBelow(4))),
       Self.createWorkload(.urgent, replicas: capacity),
     ]
@@ -94,7 +93,6 @@ struct PreemptionScenario: WorkloadScenario {
       "replicas": .number(Int64(replicas)), "template": template.value,
       "selector": ["matchLabels": ["app": .string(role.rawValue)]],
     ]
-    return .create(
-      ObjectKey(.replicaSet, namespace: "default", name: role.rawValue), ["spec": spec])
+    return .create(.inDefault(.replicaSet, role.rawValue), ["spec": spec])
   }
 }
