@@ -114,16 +114,12 @@ extension EtcdStatus {
   public static func unimplemented(path: String) -> EtcdStatus {
     EtcdStatus(code: 12, text: "unknown method \(path)")
   }
-}
 
-extension EtcdStatus {
   /// Specific to Keelson: the changes in an import request do not continue from the store's last
   /// change.
   public static let importOutOfOrder = EtcdStatus(
     code: 9, text: "import: these changes do not follow the store's last one")
-}
 
-extension EtcdStatus {
   /// Whether the store or gRPC rejected a request because of its size. gRPC has no dedicated status
   /// code for this, so the message text is checked.
   public var isRequestTooLarge: Bool {

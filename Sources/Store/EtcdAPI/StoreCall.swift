@@ -1,5 +1,5 @@
-/// A store operation requested by a pure component. `StoreClient` performs it on real connections
-/// and the simulator on simulated ones. Results return as `StoreEvent`.
+/// A store operation that a state machine without I/O requests. `StoreClient` performs it on real
+/// connections and the simulator on simulated ones. Results return as `StoreEvent`.
 ///
 ///     StoreEffect --> client --> store --> client --> StoreEvent
 public enum StoreEffect: Hashable, Sendable {
@@ -19,7 +19,7 @@ public enum StoreEvent: Hashable, Sendable {
   case delivered(StoreWatchID, StoreWatchDelivery)
 }
 
-/// Identifies a component's call. It is never reused within one process.
+/// Identifies a unary call to the store. It is never reused within one process.
 public struct StoreCallID: Hashable, Comparable, Sendable {
   public let number: UInt64
 
@@ -32,7 +32,7 @@ public struct StoreCallID: Hashable, Comparable, Sendable {
   }
 }
 
-/// Identifies a component's watch. It is never reused within one process.
+/// Identifies a watch on the store. It is never reused within one process.
 public struct StoreWatchID: Hashable, Comparable, Sendable {
   public let number: UInt64
 
@@ -45,7 +45,7 @@ public struct StoreWatchID: Hashable, Comparable, Sendable {
   }
 }
 
-/// A unary request to the store. It is indirect because it is passed along several times.
+/// A unary request to the store. The enum is indirect, so that it is cheap to copy.
 public indirect enum StoreCall: Hashable, Sendable {
   case range(RangeRequest)
   case txn(TxnRequest)
@@ -76,4 +76,17 @@ public enum StoreWatchDelivery: Hashable, Sendable {
   case compacted(oldest: Int64)
   /// The watch ended with an error that reconnecting would not fix, such as permission denied.
   case ended(EtcdStatus)
+}
+
+extension TxnRequest {
+  /// Whether no branch, including nested ones, can write. Such a Txn is served as a read.
+  public var isReadOnly: Bool {
+    (success + failure).allSatisfy { operation in
+      switch operation.request {
+      case .range, nil: true
+      case .put, .deleteRange: false
+      case .txn(let nested): nested.isReadOnly
+      }
+    }
+  }
 }

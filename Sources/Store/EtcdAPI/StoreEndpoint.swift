@@ -74,9 +74,7 @@ public struct StoreEndpoint: Hashable, Sendable {
   }
 
   public static func parseList(_ texts: [String]) throws(EndpointError) -> [StoreEndpoint] {
-    var endpoints: [StoreEndpoint] = []
-    for text in texts { endpoints.append(try StoreEndpoint(text)) }
-    if endpoints.isEmpty { throw .noEndpoints }
-    return endpoints
+    if texts.isEmpty { throw .noEndpoints }
+    return try texts.map(StoreEndpoint.init)
   }
 }

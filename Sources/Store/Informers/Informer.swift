@@ -38,9 +38,7 @@ public struct Informer: Sendable {
     /// The key's previous value. Set only if the informer was started with `startReplay`.
     public let previous: KeyValue?
 
-    public init(
-      key: Bytes, value: KeyValue?, revision: Int64? = nil, previous: KeyValue? = nil
-    ) {
+    public init(key: Bytes, value: KeyValue?, revision: Int64? = nil, previous: KeyValue? = nil) {
       self.key = key
       self.value = value
       self.revision = revision ?? value?.modRevision ?? 0
@@ -107,7 +105,7 @@ public struct Informer: Sendable {
     if case .watching(let watch) = phase { watch } else { nil }
   }
 
-  /// The revision is set to the maximum, so that no caller waits for this informer.
+  /// Stops the informer and sets its revision to the maximum, so that no caller waits for it.
   public mutating func stopPermanently() {
     phase = .idle
     revision = .max
@@ -236,8 +234,8 @@ public struct Informer: Sendable {
   /// before.
   public mutating func handle(events: [Event], upTo delivered: Int64, now: Instant) -> [Change] {
     lastResponseAt = now
-    // Reset here, not after a list, so that a watch that is rejected after every list still backs
-    // off.
+    // Reset the failure count here, not after a list, so that a watch that is rejected after every
+    // list still backs off.
     failures = 0
     var changes: [Change] = []
     for event in events {

@@ -40,8 +40,8 @@ public struct PrefixWatcher: Sendable {
     return perform(next ?? .changed([]), send)
   }
 
-  /// Returns a new call ID. The core may make its own calls, and must not pass their results to the
-  /// feed.
+  /// Returns a new call ID. The caller may use it for its own calls, but must not pass their
+  /// results to `handle`.
   public mutating func nextCallID() -> StoreCallID {
     lastRequestID += 1
     return StoreCallID(lastRequestID)

@@ -56,8 +56,7 @@ public struct SessionLease: Sendable {
 
   public mutating func handleGrantFailure(now: Instant, random: inout PRNG) {
     failures += 1
-    phase = .none(
-      notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
+    phase = .none(notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
   }
 
   /// Handles a keep-alive response, and returns false if the lease has expired. `remaining` is nil
@@ -65,17 +64,13 @@ public struct SessionLease: Sendable {
   public mutating func handleKeepAlive(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool
   {
     guard case .renewing(id, let sentAt) = phase else { return true }
-    switch remaining {
-    case nil:
+    guard let remaining else {
       phase = .held(id: id, renewAt: now + .seconds(seconds) / 10)
       return true
-    case .some(let remaining) where remaining > 0:
-      phase = .held(id: id, renewAt: max(now, sentAt + .seconds(seconds) / 3))
-      return true
-    case .some:
-      phase = .none(notBefore: nil)
-      return false
     }
+    let renewAt = max(now, sentAt + .seconds(seconds) / 3)
+    phase = remaining > 0 ? .held(id: id, renewAt: renewAt) : .none(notBefore: nil)
+    return remaining > 0
   }
 
   /// Drops the lease after another response showed that it has expired.

@@ -28,11 +28,11 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   private enum KeyState: Hashable {
     case idle, queued, planning
-    /// The payload is the number of unmet requirements.
+    /// The number of required revisions and pauses that the key is still waiting for.
     case awaitingSync(Int)
   }
 
-  private struct Entry {
+  private struct TrackedKey {
     var state = KeyState.idle
     /// Whether the key was added again since its planning started.
     var isDirty = false
@@ -68,21 +68,20 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   private let backoff: Backoff
-  private var entries: [Key: Entry] = [:]
+  private var entries: [Key: TrackedKey] = [:]
   private let group: @Sendable (Key) -> String
   private var ready = RoundRobinQueue<Key>()
   private var timers = Heap<Timer>()
-  /// The end times of pauses. Each counts as one unmet requirement of its key.
+  /// The times until which finished keys must not be dequeued again.
   private var pauses = Heap<Timer>()
-  /// The unmet requirements for each informer.
+  /// For each informer, the revisions that keys are waiting for it to reach.
   private var waiting: [Heap<PendingRequirement>]
   private var nextNumber: UInt64 = 0
   /// The total number of times that a key was queued, and the total number of failed plans.
   public private(set) var addCount: UInt64 = 0
   public private(set) var retryCount: UInt64 = 0
 
-  /// The default backoff has the same initial delay as client-go's workqueue, and a maximum of 30
-  /// s.
+  /// The default backoff has the same initial delay as client-go's workqueue, and a 30 s limit.
   public init(
     informers: Int, backoff: Backoff = Backoff(first: .milliseconds(5), longest: .seconds(30)),
     group: @escaping @Sendable (Key) -> String = { _ in "" }
@@ -99,7 +98,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   public var count: Int { entries.count }
 
   public mutating func add(_ key: Key) {
-    var entry = entries[key] ?? Entry()
+    var entry = entries[key] ?? TrackedKey()
     switch entry.state {
     case .idle:
       entry.state = .queued
@@ -114,7 +113,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// Queues an idle key at `due`, unless it is already queued or has a timer. A key that is in
   /// progress is marked to be planned again.
   public mutating func add(_ key: Key, at due: Instant) {
-    var entry = entries[key] ?? Entry()
+    var entry = entries[key] ?? TrackedKey()
     switch entry.state {
     case .idle where entry.timer == nil:
       entry.timer = setTimer(key, due)
@@ -192,15 +191,9 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     entries[key] = entry
     if isDirty {
       add(key)
-    } else {
-      removeIfIdle(key)
+    } else if entry.timer == nil, entry.failures == 0 {
+      entries[key] = nil
     }
-  }
-
-  private mutating func removeIfIdle(_ key: Key) {
-    guard let entry = entries[key], entry.state == .idle, entry.timer == nil, entry.failures == 0
-    else { return }
-    entries[key] = nil
   }
 
   // MARK: - Timers

@@ -19,15 +19,12 @@ public struct AppliedOutcomes: Sendable {
     case rejected(KVError)
   }
 
-  public var items: [Item]
-  public var buffer: ByteBuffer
+  public var items: [Item] = []
+  public var buffer = ByteBuffer()
   /// The changes of users and roles that succeeded, whichever member proposed them.
   public internal(set) var authChanges: [AuthAuditEntry] = []
 
-  public init() {
-    items = []
-    buffer = ByteBuffer()
-  }
+  public init() {}
 
   /// Removes all outcomes and keeps their memory.
   public mutating func removeAll() {

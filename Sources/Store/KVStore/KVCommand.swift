@@ -50,9 +50,7 @@ public struct KVCommand: Hashable, Sendable {
   /// The etcd request message as received, never re-encoded.
   public var body: Bytes
 
-  public init(
-    kind: Kind, origin: NodeID, request: UInt64, identity: ClientIdentity?, body: Bytes
-  ) {
+  public init(kind: Kind, origin: NodeID, request: UInt64, identity: ClientIdentity?, body: Bytes) {
     self.kind = kind
     self.origin = origin
     self.request = request

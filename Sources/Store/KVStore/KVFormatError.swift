@@ -31,33 +31,21 @@ struct KVFormatReader {
   var isAtEnd: Bool { reader.isAtEnd }
 
   mutating func readUInt8() throws(KVFormatError) -> UInt8 {
-    do throws(ByteReaderError) { return try reader.readUInt8() } catch { throw formatError(error) }
+    do { return try reader.readUInt8() } catch { throw formatError(error) }
   }
 
   mutating func readVarint() throws(KVFormatError) -> UInt64 {
-    do throws(ByteReaderError) { return try reader.readVarint() } catch { throw formatError(error) }
+    do { return try reader.readVarint() } catch { throw formatError(error) }
   }
 
   mutating func readInteger<Value: FixedWidthInteger>(
     _ type: Value.Type
   ) throws(KVFormatError) -> Value {
-    do throws(ByteReaderError) {
-      return try reader.readInteger(littleEndian: type)
-    } catch {
-      throw formatError(error)
-    }
+    do { return try reader.readInteger(littleEndian: type) } catch { throw formatError(error) }
   }
 
   mutating func readLengthPrefixedBytes() throws(KVFormatError) -> Bytes {
-    do throws(ByteReaderError) { return try reader.readPrefixed() } catch {
-      throw formatError(error)
-    }
-  }
-
-  mutating func readBytes(_ count: Int) throws(KVFormatError) -> Bytes {
-    do throws(ByteReaderError) { return try reader.readBytes(count) } catch {
-      throw formatError(error)
-    }
+    do { return try reader.readPrefixed() } catch { throw formatError(error) }
   }
 
   /// Reads a count of items that each occupy at least `itemBytesMin` bytes.

@@ -1,4 +1,5 @@
 public import Base
+import EtcdAPI
 
 /// The key range of a request (etcd's key and range_end).
 ///
@@ -13,14 +14,12 @@ public struct KeyRange: Hashable, Sendable {
 
   public init(key: Bytes, rangeEnd: Bytes) {
     start = key
-    if rangeEnd.isEmpty {
-      end = nil
-      isSingle = true
-    } else {
-      end = rangeEnd.count == 1 && rangeEnd[0] == 0 ? nil : rangeEnd
-      isSingle = false
-    }
+    isSingle = rangeEnd.isEmpty
+    end = isSingle || (rangeEnd.count == 1 && rangeEnd[0] == 0) ? nil : rangeEnd
   }
+
+  /// Like `end`, but also set for a single key.
+  var exclusiveEnd: Bytes? { isSingle ? start.successor : end }
 
   public func contains(_ key: Bytes) -> Bool {
     if isSingle { return key == start }
@@ -55,14 +54,7 @@ extension Bytes {
 
   /// The exclusive end of the keys with this prefix, or nil if there is no upper bound.
   var prefixEnd: Bytes? {
-    var end = array
-    while let last = end.last {
-      if last < 0xFF {
-        end[end.count - 1] = last + 1
-        return Bytes(end)
-      }
-      end.removeLast()
-    }
-    return nil
+    let end = KeyRanges.end(ofPrefix: self)
+    return end == KeyRanges.unbounded ? nil : end
   }
 }

@@ -13,7 +13,7 @@ extension KeySpace {
     swap(&writer.buffer, &buffer)
   }
 
-  /// The request was checked by `RequestValidator.decodeValidRange`.
+  /// Serves a Range request that `RequestValidator.decodeValidRange` has validated.
   public func writeRangeResponse(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -25,7 +25,7 @@ extension KeySpace {
     }
   }
 
-  /// The request was checked by `RequestValidator.transaction`.
+  /// Serves a read-only Txn that `RequestValidator.decodeValidTransaction` has validated.
   public func writeReadOnlyTxnResponse(
     _ request: TxnRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -73,7 +73,7 @@ extension KeySpace {
     }
   }
 
-  /// Requires the administrator role.
+  /// Writes the certificate roles document. Requires the administrator role.
   public func writeCertificateRolesResponse(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {

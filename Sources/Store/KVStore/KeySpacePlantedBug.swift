@@ -4,7 +4,7 @@ public import Base
 public enum KeySpacePlantedBug: String, PlantableBug {
   /// A compaction drops a value that was still current at its revision.
   case currentValueCompacted = "current-value-compacted"
-  /// A checkpoint does not list the holes of its segments.
+  /// A checkpoint does not list the compacted records that remain in its segments.
   case holesForgotten = "holes-forgotten"
   /// After a restart, keys are not attached to their leases.
   case leasedKeysForgotten = "leased-keys-forgotten"

@@ -51,9 +51,9 @@ public enum RequestValidator {
     return request
   }
 
-  public static func validateCertificateRoles(_ document: Bytes) throws(KVError) {
-    do throws(CertificateRolesError) {
-      _ = try CertificateRoles(parsing: document)
+  public static func decodeCertificateRoles(_ document: Bytes) throws(KVError) -> CertificateRoles {
+    do {
+      return try CertificateRoles(parsing: document)
     } catch {
       throw .malformedCertificateRoles(error)
     }
@@ -63,11 +63,7 @@ public enum RequestValidator {
   public static func decode<Message: ProtobufMessage>(
     _ body: Bytes, as type: Message.Type = Message.self
   ) throws(KVError) -> Message {
-    do throws(ProtobufError) {
-      return try Message(decoding: body)
-    } catch {
-      throw .malformed(error)
-    }
+    do { return try Message(decoding: body) } catch { throw .malformed(error) }
   }
 
   static func validate(_ request: RangeRequest) throws(KVError) {
@@ -161,18 +157,6 @@ private struct TransactionWriteSet {
 }
 
 extension TxnRequest {
-  /// Whether no branch, including nested ones, can write. Such a Txn is served as a read.
-  public var isReadOnly: Bool {
-    (success + failure).allSatisfy { operation in
-      switch operation.request {
-      case .range: true
-      case .put, .deleteRange: false
-      case .txn(let nested): nested.isReadOnly
-      case nil: true
-      }
-    }
-  }
-
   /// Whether the Txn has only serializable reads, and so needs no quorum.
   public var isSerializable: Bool {
     isReadOnly

@@ -72,9 +72,8 @@ extension ContextReconciler {
   private func performRun(of run: PrefixReconciler.Run) async -> PrefixReconciler.RunResult {
     var context = ReconcileContext()
     (context.revision, context.fencingToken) = (run.revision, run.fencingToken)
-    (context.previousValue, context.previousOutput) = (
-      run.previousValue?.array, run.previousOutput?.array
-    )
+    context.previousValue = run.previousValue?.array
+    context.previousOutput = run.previousOutput?.array
     do {
       guard let value = run.value else {
         try await delete(key: run.key.text, context: context)

@@ -2,7 +2,7 @@ import Base
 import KeelsonReconcilerCore
 import Linux
 
-/// The environment variables of one run, and the files that they name.
+/// The environment variables for one execution of the user's program, and the files that they name.
 ///
 /// The files are in memory and are opened through `/proc`. So they never reach a disk, need no
 /// cleanup, and work in child processes that have closed their inherited descriptors.

@@ -13,12 +13,12 @@ public protocol Reconciler: ContextReconciler {
   /// include the prefix. If this throws, the actual value stays and the key is retried.
   func reconcile(key: String, desired: [UInt8]) async throws -> [UInt8]
 
-  /// Cleans up after a key that is no longer desired. If this returns, the actual key is deleted.
+  /// Cleans up after a key that is no longer desired. If this returns, the output key is deleted.
   /// It may be called for a key that `reconcile` never completed.
   func delete(key: String) async throws
 }
 
-/// A `Reconciler` whose methods also get the context of the run.
+/// A `Reconciler` whose methods also receive a `ReconcileContext`.
 public protocol ContextReconciler: Sendable {
   func reconcile(key: String, desired: [UInt8], context: inout ReconcileContext) async throws
     -> [UInt8]
@@ -38,7 +38,7 @@ extension Reconciler {
   }
 }
 
-/// The context of one run.
+/// The context of one call to `reconcile` or `delete`.
 public struct ReconcileContext: Sendable {
   /// The revision of the desired value. For a deletion, a revision at which the key did not exist.
   public var revision: Int64 = 0

@@ -34,11 +34,8 @@ struct ReconcilerMetrics {
     registerGauge("skipped_keys", "Keys that are skipped because their names are invalid.") {
       $0.skippedKeys
     }
-    registerGauge(
-      "foreign_keys", "Keys under the --actual prefix that this reconciler did not write."
-    ) {
-      $0.foreignKeys
-    }
+    let foreign = "Keys under the --actual prefix that this reconciler did not write."
+    registerGauge("foreign_keys", foreign) { $0.foreignKeys }
     let runs = "Completed reconcile runs, by result."
     registerCounter("runs_total", runs, ["result": "success"]) { $0.successfulRuns }
     registerCounter("runs_total", runs, ["result": "failure"]) { $0.failedRuns }

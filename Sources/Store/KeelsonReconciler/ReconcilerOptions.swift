@@ -5,28 +5,30 @@ import Linux
 
 /// The settings of a reconciler. They correspond to the flags of `keelson reconcile`.
 public struct ReconcilerOptions: Sendable {
-  /// The prefix of the desired keys.
+  /// The prefix of the input keys, which hold the desired values.
   public var desired: String
-  /// The prefix of the actual keys.
+  /// The prefix of the output keys, which hold the actual values.
   public var actual: String
-  /// Whether the reconciler may overwrite and delete actual keys that it did not write.
+  /// Whether the reconciler may overwrite and delete output keys that it did not write.
   public var adoptsKeys = false
-  /// Whether one run gets all desired keys as a JSON object, under the key `all`.
+  /// Whether the reconciler is called once with all input keys as a JSON object, under the key
+  /// `all`.
   public var isBatch = false
-  /// With `isBatch`, how long the desired keys must be unchanged before a run.
+  /// With `isBatch`, how long the input keys must be unchanged before they are reconciled.
   public var debounce = Duration.milliseconds(250)
   /// The name of this host. If it is set, every host processes all keys independently, and writes
   /// under `actual` + `hostName` + "/".
   public var hostName: String?
   /// Whether the reconciler ends after it has run each key once.
   public var runsOnce = false
-  /// The time that a run is given to finish after it is cancelled. At most half of `leaseDuration`.
+  /// The time that a cancelled `reconcile` or `delete` call has to finish. At most half of
+  /// `leaseDuration`.
   public var gracePeriod = Duration.seconds(1)
   /// The receiver of the reconciler's log, or nil for standard error. It must not block.
   public var logHandler: (@Sendable (LogEntry) -> Void)?
   /// The maximum number of keys in progress, from 1 to 256.
   public var concurrency = 8
-  /// The time after which the run of one key is cancelled and counts as failed.
+  /// The time after which the reconciliation of one key is cancelled and counts as failed.
   public var timeout = Duration.seconds(60)
   /// The time after which a standby replaces a leader that has crashed, from 3 seconds to 1 hour.
   public var leaseDuration = Duration.seconds(10)

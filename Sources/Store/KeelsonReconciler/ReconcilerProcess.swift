@@ -7,8 +7,8 @@ import Linux
 import StoreClient
 import Transport
 
-/// Starts a run and returns a function that cancels it. The completion is called exactly once, on
-/// the event loop.
+/// Starts the user's code for one key and returns a function that cancels it. The completion is
+/// called exactly once, on the event loop.
 typealias Runner = (
   PrefixReconciler.Run, _ completion: @escaping (PrefixReconciler.RunResult) -> Void
 ) -> () -> Void
@@ -49,9 +49,7 @@ final class ReconcilerProcess {
 
   private static func makeLogger(
     _ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void
-  )
-    -> Logger
-  {
+  ) -> Logger {
     Logger("reconcile") { level, message, fields in
       handler(.init(level: level > .info ? .warning : .info, message: message, fields: fields))
     }
@@ -98,7 +96,7 @@ final class ReconcilerProcess {
         notReadyReasons: { [host] in host.core.status.notReadyReason.map { [$0] } ?? [] })
     }
     do throws(Errno) {
-      do throws(Errno) { return try openHealthPort(on: port) } catch {
+      do { return try openHealthPort(on: port) } catch {
         guard error == .addressInUse, options.fallsBackToFreePort else { throw error }
         return try openHealthPort(on: 0)
       }

@@ -17,9 +17,7 @@ struct ReconcilerProgram {
     let searchPath = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
     guard let path = Process.findExecutable(name, path: searchPath),
       let file = try? Files.status(path)
-    else {
-      throw Store.Failure(.invalidOptions, "program not found: \(name)")
-    }
+    else { throw Store.Failure(.invalidOptions, "program not found: \(name)") }
     guard file.kind == .file, file.mode & 0o111 != 0 else {
       throw Store.Failure(.invalidOptions, "not an executable file: \(name)")
     }

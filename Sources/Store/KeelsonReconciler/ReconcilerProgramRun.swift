@@ -3,8 +3,8 @@ import EventLoop
 import KeelsonReconcilerCore
 import Linux
 
-/// One running program. The run is complete when the process has exited and its standard output is
-/// closed, as in a shell's command substitution.
+/// One execution of the user's program. It is complete when the process has exited and its standard
+/// output is closed, as in a shell's command substitution.
 ///
 /// The process is reaped only then, so its process group ID cannot be reused while it is signalled.
 final class ReconcilerProgramRun {
@@ -27,7 +27,7 @@ final class ReconcilerProgramRun {
   private var failure: String?
   private var killTimer: LoopTimer?
 
-  /// The output of a deletion is discarded.
+  /// Starts the program. For a deleted key, its output is discarded.
   init(
     _ specification: ProcessSpecification, _ run: PrefixReconciler.Run, gracePeriod: Duration,
     sessions: ChildProcessSessions, loop: EventLoop,

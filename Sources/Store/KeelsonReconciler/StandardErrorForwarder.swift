@@ -1,7 +1,7 @@
 import Base
 import Linux
 
-/// The standard error of one run. It is forwarded line by line, each line after the run's key.
+/// Forwards the standard error of the user's program, prefixing each line with the reconciled key.
 final class StandardErrorForwarder {
   private let prefix: Bytes
   private var partial = Bytes()

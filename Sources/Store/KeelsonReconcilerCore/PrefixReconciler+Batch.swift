@@ -2,10 +2,10 @@ import Base
 import Informers
 import JSON
 
-/// Batch mode, in which all desired keys form the value of the single key `batchKey`.
+/// Batch mode, in which all input keys form the value of the single key `batchKey`.
 extension PrefixReconciler {
   struct BatchModeState {
-    /// The desired keys as they were when the batch was last queued.
+    /// The input keys as they were when the batch was last queued.
     var desired: PrefixCache.Entry?
     var keyCount: Int?
     /// When the pending changes will be queued (`due`), and the limit to which further changes can
@@ -14,7 +14,7 @@ extension PrefixReconciler {
     var latest: Instant?
   }
 
-  /// Keys that change constantly delay a run by at most this many debounce periods.
+  /// Keys that change constantly delay the batch by at most this many debounce periods.
   private static let debouncesMax = 10
 
   func desiredEntry(_ key: Bytes) -> PrefixCache.Entry? {
@@ -33,7 +33,7 @@ extension PrefixReconciler {
     handleDesiredKeyChange(ReconcilerPrefixes.batchKey)
   }
 
-  /// Builds a JSON object of the desired keys. A value that is not UTF-8 is `{"base64": "..."}`.
+  /// Builds a JSON object of the input keys. A value that is not UTF-8 is `{"base64": "..."}`.
   mutating func buildBatchValue() {
     guard let cache = caches[.desired] else { return }
     let entries = cache.entries.filter { ReconcilerPrefixes.isSupportedKey($0.key) }

@@ -35,9 +35,7 @@ extension PrefixReconciler {
 
   mutating func handle(_ delivery: StoreWatchDelivery, of watch: StoreWatchID) {
     guard let source = WatchedPrefix.allCases.first(where: { caches[$0]?.informer.watch == watch })
-    else {
-      return
-    }
+    else { return }
     updateInformer(source) { $0.handle(delivery, now: $1, random: &$2) }
   }
 
@@ -97,8 +95,8 @@ extension PrefixReconciler {
       convergedKeys[key] = nil
       queue.add(key)
     case .markers:
-      // Queue the key only if its marker was deleted or created unexpectedly. Each attempt may
-      // rewrite the marker, and that must not trigger a retry before the backoff ends.
+      // Queue the key only if its status key was deleted or created unexpectedly. Each attempt may
+      // rewrite the status key, and that must not trigger a retry before the backoff ends.
       let isDesired = desiredEntry(key) != nil
       let isUnexpected = !change.existed && (!isDesired || foreignKeys.contains(key))
       if change.entry == nil { convergedKeys[key] = nil }
@@ -134,7 +132,7 @@ extension PrefixReconciler {
       let record = ReconcileRecord(cachedEntry(key, in: .markers)?.value ?? Bytes())
       let desired = desiredEntry(key)?.modRevision
       if record.error != nil { failingKeys[key] = record.errorRevision }
-      // The markers of earlier releases have no revision.
+      // The status keys that earlier releases wrote contain no revision.
       let observed =
         record.revision > 0 ? record.revision : cachedEntry(key, in: .actual)?.modRevision
       if let desired, let observed, desired <= observed, record.error == nil {

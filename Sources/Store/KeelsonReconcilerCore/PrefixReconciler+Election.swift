@@ -34,7 +34,7 @@ extension PrefixReconciler {
     send(.txn(request), for: .campaign(lease: id))
   }
 
-  /// Stops if another reconciler's actual prefix overlaps, since one would delete the other's keys.
+  /// Stops if another reconciler's output prefix overlaps, since one would delete the other's keys.
   mutating func handlePrefixOverlapCheck(_ result: StoreResult) {
     guard isRunning, !isOverlapChecked else { return }
     candidacy = .none(retryAt: nil)
@@ -74,9 +74,9 @@ extension PrefixReconciler {
     if remaining != nil { extendLeadershipDeadline(from: sentAt) }
   }
 
-  /// Sets the time at which runs are cancelled unless the lease is renewed. The store starts the
-  /// TTL after `sentAt`, so runs that are cancelled at this deadline end before the lease can
-  /// expire.
+  /// Sets the time at which the user's code is cancelled unless the lease is renewed. The store
+  /// starts the TTL after `sentAt`, so code that is cancelled at this deadline ends before the
+  /// lease can expire.
   private mutating func extendLeadershipDeadline(from sentAt: Instant) {
     leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - configuration.gracePeriod)
   }
@@ -89,8 +89,8 @@ extension PrefixReconciler {
       candidacy = .none(retryAt: now + Backoff.ofCalls.delay(afterFailures: 3, random: &random))
       return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
     }
-    // Stop if the actual prefix is bound to a different desired prefix. With a mistyped desired
-    // prefix, every key would appear to be deleted.
+    // Stop if the output prefix is bound to a different input prefix. With a mistyped input prefix,
+    // every key would appear to be deleted.
     if case .txn(let bind)? = response.responses.last?.response, let bound = bind.firstValue,
       bound.value != configuration.keys.bindingValue
     {
@@ -110,7 +110,7 @@ extension PrefixReconciler {
     candidacy = .none(retryAt: nil)
   }
 
-  /// Whether the lease is certain to outlast a run that is cancelled now.
+  /// Whether the lease is certain to be valid for at least the grace period.
   var isLeaseFresh: Bool { leaseDeadline.map { now < $0 } ?? false }
 
   mutating func updateLeadership() {
@@ -137,9 +137,9 @@ extension PrefixReconciler {
 
   mutating func stepDown(because reason: String) {
     guard leadership != .standby else { return }
-    emit(
-      .note(
-        LogMessage(isWarning: isRunning, text: "lost leadership", fields: [["reason", reason]])))
+    let note = LogMessage(
+      isWarning: isRunning, text: "lost leadership", fields: [["reason", reason]])
+    emit(.note(note))
     leadership = .standby
     for source in WatchedPrefix.leaderOnly { dropCache(source) }
     abandonJobs()

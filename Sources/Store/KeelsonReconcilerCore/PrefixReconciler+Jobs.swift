@@ -6,9 +6,10 @@ import Informers
 ///
 ///     queued --> marking --> running --> writing --> done
 ///
-/// The marker is written before the first run. It shows that the actual key belongs to this
-/// reconciler, and lets a later leader find a key whose run never reported a result. It is written
-/// again before a deletion, to confirm with the store that the key is still not desired.
+/// Each input key has a status key under the `markers` prefix, which is written before the user's
+/// code first runs. It shows that the output key belongs to this reconciler, and lets a later
+/// leader find a key whose run never reported a result. It is written again before a deletion, to
+/// confirm with the store that the key is still not desired.
 extension PrefixReconciler {
   struct KeyJob {
     enum Phase: Equatable {
@@ -25,7 +26,7 @@ extension PrefixReconciler {
     let desired: PrefixCache.Entry?
     let batchKeys: Int?
     let isRetry: Bool
-    /// The marker's value and revision. The revision is 0 if there is no marker.
+    /// The value and revision of the status key. The revision is 0 if that key does not exist.
     let record: ReconcileRecord
     var markerRevision: Int64
     var phase = Phase.marking

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import Informers
 
-/// The transactions that store the marker and the result of a job.
+/// The transactions that write a job's status key and output key.
 extension PrefixReconciler {
   /// The maximum combined size of an output and a desired value in one transaction.
   private static let recordedBytesMax = outputBytesMax + (256 << 10)
@@ -10,15 +10,15 @@ extension PrefixReconciler {
 
   // MARK: - Storing results
 
-  /// Stores an output with the revision that it belongs to, even if the desired key has changed
+  /// Stores an output with the revision that it belongs to, even if the input key has changed
   /// since. Otherwise a key that changes faster than its program runs would never get a result.
   mutating func storeOutput(_ output: Bytes, of key: Bytes, _ job: KeyJob, runAgainAt due: Instant?)
   {
     var record = ReconcileRecord(Bytes())
     (record.revision, record.batchKeys) = (job.desiredRevision, job.batchKeys)
     jobs[key]?.recordedResult = nil
-    // Store the desired value in the marker only if it fits. If `recordedResult` is already set,
-    // the previous attempt to store it was rejected as too large.
+    // Store the desired value in the status key only if it fits. If `recordedResult` is already
+    // set, the previous attempt to store it was rejected as too large.
     if let value = job.desired?.value, value.count + output.count <= Self.recordedBytesMax,
       job.recordedResult == nil
     {
@@ -51,7 +51,7 @@ extension PrefixReconciler {
     sendTransaction(key, job, if: [], [putRequest(record.encoded, at: key, in: .markers)])
   }
 
-  /// If the key is desired again, it is already queued.
+  /// Deletes the output and status keys. If the input key was recreated, it is already queued.
   mutating func deleteActualKeyAndMarker(_ key: Bytes, _ job: KeyJob) {
     jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)
@@ -64,7 +64,7 @@ extension PrefixReconciler {
 
   // MARK: - Transactions
 
-  /// Sends a transaction whose first operation changes the marker. Comparing the marker's revision
+  /// Sends a transaction whose first operation changes the status key. Comparing its revision
   /// prevents a delayed transaction from undoing a later one.
   mutating func sendTransaction(
     _ key: Bytes, _ job: KeyJob, if compares: [Compare], _ operations: [RequestOp.Request]

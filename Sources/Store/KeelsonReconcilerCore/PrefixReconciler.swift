@@ -2,8 +2,8 @@ public import Base
 public import EtcdAPI
 import Informers
 
-/// The state machine of a reconciler that maps each key of a desired prefix to a key of an actual
-/// prefix. The first event starts it.
+/// The state machine of a reconciler that maps each key of an input prefix (`--desired`) to a key
+/// of an output prefix (`--actual`). The first event starts it.
 ///
 ///     lease --> campaign --> oldest candidate --> list and watch --> process keys
 ///       ^                          ^                                      |
@@ -19,13 +19,13 @@ public struct PrefixReconciler: Core {
     public let entropy: UInt64
     public var concurrency = 8
     public var timeout = Duration.seconds(60)
-    /// The time that a run is given to finish after it is cancelled.
+    /// The time that the user's code has to finish after it is cancelled.
     public var gracePeriod = Duration.seconds(1)
     /// The TTL of the lease, at least twice the grace period.
     public var leaseSeconds: Int64 = 10
-    /// Whether actual keys without a marker may be overwritten and deleted.
+    /// Whether output keys that this reconciler did not write may be overwritten and deleted.
     public var adoptsKeys = false
-    /// In batch mode, how long the desired keys must be unchanged before a run.
+    /// In batch mode, how long the input keys must be unchanged before they are reconciled.
     public var debounce = Duration.milliseconds(250)
     public var runsOnce = false
     /// The interval at which unchanged keys are run again, or nil for never.
@@ -66,9 +66,9 @@ public struct PrefixReconciler: Core {
     public enum Access: Sendable { case read, write }
 
     case permissionDenied(Access, prefix: Bytes)
-    /// The store's `key` binds the actual prefix to a different desired prefix or mode.
+    /// The store's `key` binds the output prefix to a different input prefix or mode.
     case boundToOtherPrefix(desired: Bytes, key: Bytes)
-    /// The reconciler with this state prefix has an actual prefix that overlaps this one.
+    /// The reconciler with this state prefix has an output prefix that overlaps this one.
     case overlapsOther(state: Bytes)
     /// The store requires a user, or has rejected the password.
     case notAuthenticated(EtcdStatus)
@@ -90,7 +90,7 @@ public struct PrefixReconciler: Core {
   public enum Effect: Equatable, Sendable {
     case store(StoreEffect)
     case start(Run)
-    /// Ends the key's run within the grace period.
+    /// Cancels the user's code for this key, which must end within the grace period.
     case cancel(key: Bytes)
     case wake(Instant)
     case note(LogMessage)
@@ -157,7 +157,7 @@ public struct PrefixReconciler: Core {
   var jobs: [Bytes: KeyJob] = [:]
   /// The actual values that this process wrote and has not yet seen in its watch.
   var ownWrites: [Bytes: Bytes] = [:]
-  /// The keys whose marker may still be deleted by a transaction with an unknown outcome.
+  /// The keys whose status key may still be deleted by a transaction with an unknown outcome.
   var uncertainMarkers: Set<Bytes> = []
   /// The keys whose last run under the current leadership succeeded, each with the time, if any, at
   /// which it must run again even if it is unchanged.
@@ -165,7 +165,7 @@ public struct PrefixReconciler: Core {
   /// The keys whose last run failed, with the desired revision of that run.
   var failingKeys: [Bytes: Int64] = [:]
   var skippedKeys: Set<Bytes> = []
-  /// The actual keys that this reconciler did not write, and leaves unchanged.
+  /// The output keys that this reconciler did not write, and leaves unchanged.
   var foreignKeys: Set<Bytes> = []
 
   var requests: [StoreCallID: RequestPurpose] = [:]

@@ -7,7 +7,7 @@ public struct PrefixReconcilerStatus: Sendable {
     public var successfulRuns: UInt64 = 0
     public var failedRuns: UInt64 = 0
     public var timedOutRuns: UInt64 = 0
-    /// Committed puts and deletions of actual keys.
+    /// Committed puts and deletions of output keys.
     public var writes: UInt64 = 0
     public var conflicts: UInt64 = 0
     public var fencedWrites: UInt64 = 0

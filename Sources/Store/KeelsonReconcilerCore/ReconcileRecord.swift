@@ -1,23 +1,23 @@
 public import Base
 import JSON
 
-/// The value of a key's marker, which records the reconciler's last result for that key.
+/// A reconciler's last result for one input key. It is stored in that key's status key.
 ///
-/// It is one line of JSON, followed by the desired value of the last successful run. A marker is
-/// empty before the first run has ended, and so are the markers of earlier releases.
+/// It is one line of JSON, followed by the desired value of the last successful run. A status key
+/// is empty before the first run has ended, and earlier releases always left it empty.
 public struct ReconcileRecord: Equatable, Sendable {
-  /// The desired key's revision that the actual value belongs to; 0 before the first success.
+  /// The input key's revision that the stored output belongs to; 0 before the first success.
   public var revision: Int64 = 0
   /// The desired value at that revision; nil if it was too large to keep.
   var value: Bytes?
-  /// In batch mode, the number of desired keys at that revision.
+  /// In batch mode, the number of input keys at that revision.
   public var batchKeys: Int?
   /// The error of the last run; nil if it succeeded.
   public var error: String?
-  /// The desired key's revision in the run that failed; 0 for a deletion.
+  /// The input key's revision in the run that failed; 0 for a deletion.
   public var errorRevision: Int64 = 0
 
-  /// A malformed marker results in an empty record.
+  /// Decodes the value of a status key. A malformed value results in an empty record.
   public init(_ marker: Bytes) {
     let end = marker.firstOffset { $0 == UInt8(ascii: "\n") }
     guard let fields = try? JSONValue(parsing: marker.prefix(end ?? marker.count)) else { return }

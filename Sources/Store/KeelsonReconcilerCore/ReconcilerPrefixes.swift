@@ -7,11 +7,12 @@ import EtcdAPI
 ///     ACTUAL<key>                            the output
 ///     /reconcilers/<ACTUAL>/desired          the desired prefix of this actual prefix
 ///     /reconcilers/<ACTUAL>/election/<lease> one key for each running replica
-///     /reconcilers/<ACTUAL>/keys/<key>       a marker from the first run to the deletion
+///     /reconcilers/<ACTUAL>/keys/<key>       the status key, from the first run to the deletion
 ///
 /// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
 /// the same actual prefix join the same election. If every host runs the program, each writes under
-/// `ACTUAL<host>/` and has its election and markers under `/reconcilers/<ACTUAL>/hosts/<host>/`.
+/// `ACTUAL<host>/` and has its election and status keys under
+/// `/reconcilers/<ACTUAL>/hosts/<host>/`.
 public struct ReconcilerPrefixes: Hashable, Sendable {
   public enum Failure: Error, Equatable, CustomStringConvertible {
     case empty
@@ -39,7 +40,7 @@ public struct ReconcilerPrefixes: Hashable, Sendable {
   public let actual: Bytes
   /// The prefix of the reconciler's own state, on all hosts.
   public let state: Bytes
-  /// Whether one run gets all desired keys, and its output is the actual key `batchKey`.
+  /// Whether all input keys are reconciled together, into the single output key `batchKey`.
   public let isBatch: Bool
   private let host: String?
 

@@ -8,13 +8,13 @@ extension Store {
       let wait: @Sendable () async -> Void
     }
 
-    private struct State {
+    private struct Registry {
       var running: [Int: TaskHandle] = [:]
       var count = 0
       var isClosed = false
     }
 
-    private let state = Mutex(State())
+    private let state = Mutex(Registry())
 
     /// Adds a task and returns its ID. After `cancelAll`, the task is cancelled immediately.
     fileprivate func add<Value: Sendable>(_ task: Task<Value, Never>) -> Int {

@@ -85,9 +85,8 @@ extension Store {
 
     /// Reads keys in key order. A `limit` or `revision` of 0 means all keys, or the current state.
     public static func get(_ keys: Keys, limit: Int64 = 0, revision: Int64 = 0) -> Self {
-      Self(
-        request: .range(
-          RangeRequest(key: keys.start, rangeEnd: keys.end, limit: limit, revision: revision)))
+      let read = RangeRequest(key: keys.start, rangeEnd: keys.end, limit: limit, revision: revision)
+      return Self(request: .range(read))
     }
 
     public static func put(_ key: String, _ value: [UInt8], lease: Lease? = nil) -> Self {
@@ -97,17 +96,14 @@ extension Store {
     public static func put(_ key: some Sequence<UInt8>, _ value: [UInt8], lease: Lease? = nil)
       -> Self
     {
-      Self(
-        request: .put(
-          PutRequest(
-            key: Bytes(Array(key)), value: Bytes(value), lease: lease?.id ?? 0, prevKv: true)
-        ))
+      let put = PutRequest(
+        key: Bytes(Array(key)), value: Bytes(value), lease: lease?.id ?? 0, prevKv: true)
+      return Self(request: .put(put))
     }
 
     public static func delete(_ keys: Keys) -> Self {
-      Self(
-        request: .deleteRange(DeleteRangeRequest(key: keys.start, rangeEnd: keys.end, prevKv: true))
-      )
+      let deletion = DeleteRangeRequest(key: keys.start, rangeEnd: keys.end, prevKv: true)
+      return Self(request: .deleteRange(deletion))
     }
 
     public static func transaction(

@@ -171,10 +171,6 @@ public final class Store: Sendable {
   {
     // Keep the store alive, because deallocating it would cancel the request.
     defer { withExtendedLifetime(self) {} }
-    do {
-      return try await body(client)
-    } catch {
-      throw Failure(converting: error)
-    }
+    do { return try await body(client) } catch { throw Failure(converting: error) }
   }
 }

@@ -22,7 +22,7 @@ struct Progress {
 
   let id: NodeID
   /// The highest index that is durable on the peer and matches the leader's log. Less than `next`.
-  private(set) var match: LogIndex
+  private(set) var match = LogIndex.zero
   /// The first index of the next append.
   private(set) var next: LogIndex
   private(set) var phase = Phase.probe(isPaused: false)
@@ -39,7 +39,6 @@ struct Progress {
     self.id = id
     self.next = next
     self.isActive = isActive
-    match = .zero
   }
 
   func canSend(inflightBytesMax: Int) -> Bool {

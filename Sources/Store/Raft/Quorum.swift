@@ -33,35 +33,20 @@ public enum Quorum {
   }
 
   /// Runs for every acknowledgement, so it avoids allocation. It is quadratic, but voters are few.
-  private static func majorityIndex(
-    of voters: [NodeID], match: (NodeID) -> LogIndex
-  ) -> LogIndex {
+  private static func majorityIndex(of voters: [NodeID], match: (NodeID) -> LogIndex) -> LogIndex {
     let majority = voters.count / 2 + 1
     var highest = LogIndex.zero
     for voter in voters {
       let index = match(voter)
       guard index > highest else { continue }
-      var reached = 0
-      for other in voters where match(other) >= index { reached += 1 }
-      if reached >= majority { highest = index }
+      if voters.count(where: { match($0) >= index }) >= majority { highest = index }
     }
     return highest
   }
 
-  private static func majorityOutcome(
-    of voters: [NodeID], vote: (NodeID) -> Bool?
-  ) -> Outcome {
+  private static func majorityOutcome(of voters: [NodeID], vote: (NodeID) -> Bool?) -> Outcome {
     let majority = voters.count / 2 + 1
-    var granted = 0
-    var missing = 0
-    for voter in voters {
-      switch vote(voter) {
-      case true?: granted += 1
-      case false?: continue
-      case nil: missing += 1
-      }
-    }
-    if granted >= majority { return .won }
-    return granted + missing >= majority ? .pending : .lost
+    if voters.count(where: { vote($0) == true }) >= majority { return .won }
+    return voters.count(where: { vote($0) != false }) >= majority ? .pending : .lost
   }
 }

@@ -53,6 +53,7 @@ public enum RaftEffect: Hashable, Sendable {
   case installSnapshot(SnapshotMetadata, from: NodeID)
 }
 
+/// Log entries and Raft hard state that must be written to disk.
 public struct PersistRequest: Hashable, Sendable {
   public let sequence: PersistSequence
   /// The new hard state, or nil if it is unchanged.

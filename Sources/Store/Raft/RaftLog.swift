@@ -104,8 +104,7 @@ struct RaftLog {
     precondition(first.index == last.index.next, "entries do not follow the log")
     // Copy each payload, because a slice would retain the entire socket buffer that it came from.
     for entry in entries {
-      storage.append(
-        Entry(id: entry.id, kind: entry.kind, payload: Bytes(entry.payload.array)))
+      storage.append(Entry(id: entry.id, kind: entry.kind, payload: Bytes(entry.payload.array)))
     }
     for entry in entries where entry.kind == .configuration {
       // Malformed configurations are already rejected when they are received or proposed.
@@ -145,8 +144,7 @@ struct RaftLog {
 
   private mutating func dropEntries(through index: LogIndex) {
     let id = self[index].id
-    let dropped = Int(index.value - base.index.value)
-    head += dropped
+    head += Int(index.value - base.index.value)
     base = id
     durableIndex = max(durableIndex, id.index)
     if head * 2 >= storage.count {

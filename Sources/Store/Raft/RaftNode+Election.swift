@@ -11,12 +11,9 @@ extension RaftNode {
   /// Starts a pre-vote, which checks whether an election could be won without changing the term
   /// (thesis §9.6).
   mutating func startPreVote(into effects: inout [RaftEffect]) {
-    guard isPromotable else {
-      resetElectionTimer()
-      return
-    }
+    guard isPromotable else { return resetElectionTimer() }
     let pendingReads = removePendingReads()
-    state = .preCandidate(VoteTally(isTransfer: false))
+    state = .preCandidate(VoteTally())
     resetElectionTimer()
     reportRoleChange(into: &effects)
     fail(pendingReads, into: &effects)
@@ -33,7 +30,7 @@ extension RaftNode {
     isHardStateDirty = true
     let pendingReads = removePendingReads()
     flushHardState(into: &effects)
-    state = .candidate(VoteTally(isTransfer: isTransfer, ownVotePersist: lastPersistRequested))
+    state = .candidate(VoteTally(ownVotePersist: lastPersistRequested))
     resetElectionTimer()
     reportRoleChange(into: &effects)
     fail(pendingReads, into: &effects)
@@ -54,9 +51,7 @@ extension RaftNode {
   }
 
   /// Records a vote or pre-vote, and changes role if it decides the outcome.
-  private mutating func tally(
-    vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect]
-  ) {
+  mutating func tally(vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect]) {
     switch state {
     case .preCandidate(var campaign):
       campaign.recordVote(voter, isGranted: isGranted)
@@ -84,14 +79,11 @@ extension RaftNode {
 
   private mutating func becomeLeader(into effects: inout [RaftEffect]) {
     let start = log.last.index.next
-    var leaderState = LeaderState(progress: [], termStartIndex: start)
-    for peer in log.configuration.members where peer != id {
-      leaderState.progress.append(Progress(id: peer, next: start, isActive: false))
-    }
-    if commitIndex < log.last.index {
-      for entry in log.entries(from: commitIndex.next, through: log.last.index) {
-        leaderState.uncommittedBytes += entry.payload.count
-      }
+    let peers = log.configuration.members.filter { $0 != id }
+    var leaderState = LeaderState(
+      progress: peers.map { Progress(id: $0, next: start, isActive: false) }, termStartIndex: start)
+    for entry in log.entries(from: commitIndex.next, through: log.last.index) {
+      leaderState.uncommittedBytes += entry.payload.count
     }
     state = .leader(leaderState)
     electionElapsed = 0
@@ -142,30 +134,12 @@ extension RaftNode {
     return last.isAtLeastAsUpToDate(as: log.last)
   }
 
-  mutating func receiveVoteResponse(
-    from voter: NodeID, isGranted: Bool, into effects: inout [RaftEffect]
-  ) {
-    guard role == .candidate else { return }
-    tally(vote: isGranted, of: voter, into: &effects)
-  }
-
-  mutating func receivePreVoteResponse(
-    from voter: NodeID, isGranted: Bool, into effects: inout [RaftEffect]
-  ) {
-    guard role == .preCandidate else { return }
-    tally(vote: isGranted, of: voter, into: &effects)
-  }
-
   /// Whether this node is the leader, or received a message from one within the minimum election
   /// timeout. If so, it rejects elections (thesis §4.2.3, §9.6).
   var isInLeaderLease: Bool {
     role == .leader || (leader != nil && electionElapsed < settings.electionTicks)
   }
 
-  mutating func receiveTimeoutNow(into effects: inout [RaftEffect]) {
-    guard role == .follower else { return }
-    startElection(isTransfer: true, into: &effects)
-  }
 }
 
 extension ClusterConfiguration {

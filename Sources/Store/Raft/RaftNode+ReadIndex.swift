@@ -10,10 +10,7 @@ extension RaftNode {
     }
     switch state {
     case .follower(var followerState):
-      guard let leader = followerState.leader else {
-        effects.append(.readFailed(context))
-        return
-      }
+      guard let leader = followerState.leader else { return effects.append(.readFailed(context)) }
       let requestID = ReadContext(nextReadID)
       nextReadID &+= 1
       state = .inMutation
@@ -69,9 +66,8 @@ extension RaftNode {
     let leaderState = leadership
     let confirmedRound = Quorum.committedIndex(of: log.configuration) { voter in
       if voter == id { return LogIndex(leaderState.readRounds.newest) }
-      return leaderState.progressIndex(of: voter).map {
-        LogIndex(leaderState.progress[$0].readRound)
-      } ?? .zero
+      return LogIndex(
+        leaderState.progressIndex(of: voter).map { leaderState.progress[$0].readRound } ?? 0)
     }
     var didConfirm = false
     while let oldest = leadership.readRounds.oldest, oldest <= confirmedRound.value,

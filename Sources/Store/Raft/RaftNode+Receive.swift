@@ -15,17 +15,17 @@ extension RaftNode {
     case .preVote(let last):
       receivePreVoteRequest(from: message.from, term: message.term, last: last, into: &effects)
     case .preVoteResponse(let isGranted):
-      receivePreVoteResponse(from: message.from, isGranted: isGranted, into: &effects)
+      if role == .preCandidate { tally(vote: isGranted, of: message.from, into: &effects) }
     case .vote(let last, _):
       receiveVoteRequest(from: message.from, last: last, into: &effects)
     case .voteResponse(let isGranted):
-      receiveVoteResponse(from: message.from, isGranted: isGranted, into: &effects)
+      if role == .candidate { tally(vote: isGranted, of: message.from, into: &effects) }
     case .append, .commit, .heartbeat, .snapshot:
       receiveFromLeader(message, into: &effects)
     case .appendAccepted, .appendRejected, .heartbeatResponse, .snapshotInstalled:
       receiveFromFollower(message, into: &effects)
     case .timeoutNow:
-      receiveTimeoutNow(into: &effects)
+      if role == .follower { startElection(isTransfer: true, into: &effects) }
     case .readIndex(let requestID):
       receiveReadIndex(requestID, from: message.from, into: &effects)
     case .readIndexResponse(let requestID, let index):
@@ -71,9 +71,7 @@ extension RaftNode {
     }
   }
 
-  private mutating func receiveFromLeader(
-    _ message: Message, into effects: inout [RaftEffect]
-  ) {
+  private mutating func receiveFromLeader(_ message: Message, into effects: inout [RaftEffect]) {
     // A term has at most one leader (Raft §5.2), so such a message is forged or corrupt.
     if role == .leader { return }
     if leader == nil {
@@ -98,9 +96,7 @@ extension RaftNode {
     }
   }
 
-  private mutating func receiveFromFollower(
-    _ message: Message, into effects: inout [RaftEffect]
-  ) {
+  private mutating func receiveFromFollower(_ message: Message, into effects: inout [RaftEffect]) {
     guard role == .leader, let position = leadership.progressIndex(of: message.from) else { return }
     leadership.progress[position].isActive = true
     switch message.body {

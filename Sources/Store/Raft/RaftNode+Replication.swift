@@ -72,8 +72,7 @@ extension RaftNode {
     }
     // Ignore a confirmation of a round that was never started.
     guard read <= leadership.readRounds.newest else { return }
-    let confirmedRound = leadership.progress[peerIndex].readRound
-    if read > confirmedRound {
+    if read > leadership.progress[peerIndex].readRound {
       leadership.progress[peerIndex].readRound = read
       confirmReads(into: &effects)
     }
@@ -90,8 +89,7 @@ extension RaftNode {
       let next = leadership.progress[peerIndex].next
       let previous = LogIndex(next.value - 1)
       guard let term = log.term(at: previous) else {
-        offerSnapshot(to: peerIndex, into: &effects)
-        return
+        return offerSnapshot(to: peerIndex, into: &effects)
       }
       var batch = log.batch(from: next, bytesMax: settings.appendBytesMax)
       if leadership.progress[peerIndex].phase == .replicate {
@@ -148,9 +146,7 @@ extension RaftNode {
   ) {
     let possibleMatch = log.conflictHint(index: hint.index, term: hint.term)
     guard leadership.progress[peerIndex].handleRejected(at: rejected, hint: possibleMatch.index)
-    else {
-      return
-    }
+    else { return }
     replicate(to: peerIndex, into: &effects)
   }
 
@@ -270,8 +266,7 @@ extension RaftNode {
   public var progress: [PeerProgress] {
     guard case .leader(let leaderState) = state else { return [] }
     return leaderState.progress.map { peer in
-      var isReceivingSnapshot = false
-      if case .snapshot = peer.phase { isReceivingSnapshot = true }
+      let isReceivingSnapshot = if case .snapshot = peer.phase { true } else { false }
       return PeerProgress(
         id: peer.id, match: peer.match, next: peer.next, inflightBytes: peer.inflights.bytes,
         isReceivingSnapshot: isReceivingSnapshot, isActive: peer.isActive)

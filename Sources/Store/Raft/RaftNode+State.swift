@@ -32,23 +32,14 @@ struct FollowerState {
   /// The pending forwarded reads, in order of arrival.
   var reads: [ForwardedRead] = []
 
-  init(leader: NodeID?) {
-    self.leader = leader
-  }
 }
 
 /// The votes of one election or pre-vote.
 struct VoteTally {
   /// The responses received, at most one per voter.
   var votes: [(voter: NodeID, isGranted: Bool)] = []
-  let isTransfer: Bool
   /// The persist request for this node's own vote. Nil once the vote is counted, and in a pre-vote.
   var ownVotePersist: PersistSequence?
-
-  init(isTransfer: Bool, ownVotePersist: PersistSequence? = nil) {
-    self.isTransfer = isTransfer
-    self.ownVotePersist = ownVotePersist
-  }
 
   mutating func recordVote(_ voter: NodeID, isGranted: Bool) {
     if votes.contains(where: { $0.voter == voter }) { return }
@@ -104,9 +95,7 @@ extension RaftNode {
     }
   }
 
-  mutating func becomeFollower(
-    term: Term, leader: NodeID?, into effects: inout [RaftEffect]
-  ) {
+  mutating func becomeFollower(term: Term, leader: NodeID?, into effects: inout [RaftEffect]) {
     precondition(term >= hardState.term, "terms never decrease")
     if term > hardState.term {
       hardState = HardState(term: term)

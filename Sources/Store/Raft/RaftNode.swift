@@ -41,6 +41,7 @@ public struct RaftNode: Sendable {
   var electionTimeout = 0
   var random: PRNG
   var reportedRole: RoleChange
+  var nextReadID: UInt64
 
   /// Creates a new or restarted node as a follower without a leader. Traps if there is a gap
   /// between the snapshot and the recovered entries.
@@ -57,8 +58,6 @@ public struct RaftNode: Sendable {
     nextReadID = random.next()
     resetElectionTimer()
   }
-
-  var nextReadID: UInt64
 
   // MARK: - Queries
 
@@ -147,13 +146,9 @@ public struct RaftNode: Sendable {
 
   private mutating func tick(into effects: inout [RaftEffect]) {
     electionElapsed += 1
-    switch role {
-    case .follower, .preCandidate, .candidate:
-      expireForwardedReads(into: &effects)
-      if electionElapsed >= electionTimeout { startPreVote(into: &effects) }
-    case .leader:
-      leaderTick(into: &effects)
-    }
+    if role == .leader { return leaderTick(into: &effects) }
+    expireForwardedReads(into: &effects)
+    if electionElapsed >= electionTimeout { startPreVote(into: &effects) }
   }
 
   private mutating func handlePersisted(
@@ -170,19 +165,12 @@ public struct RaftNode: Sendable {
   }
 
   private mutating func handleDisconnect(_ peer: NodeID, into effects: inout [RaftEffect]) {
-    switch state {
-    case .follower(let followerState):
-      guard followerState.leader == peer else { return }
+    if role == .follower, leader == peer {
       // Starting a pre-vote also ends the leader lease, so this node can grant the pre-votes of
       // other nodes.
       startPreVote(into: &effects)
-    case .preCandidate, .candidate:
-      break
-    case .leader:
-      guard let position = leadership.progressIndex(of: peer) else { return }
+    } else if role == .leader, let position = leadership.progressIndex(of: peer) {
       leadership.progress[position].becomeProbe()
-    case .inMutation:
-      preconditionFailure("stepped while it changes")
     }
   }
 
@@ -216,11 +204,10 @@ public struct RaftNode: Sendable {
     if settings.plantedBug.is(.termForgotten) { isHardStateDirty = false }
     lastPersistRequested = lastPersistRequested.next
     if isHardStateDirty { lastHardStatePersist = lastPersistRequested }
-    effects.append(
-      .persist(
-        PersistRequest(
-          sequence: lastPersistRequested, hardState: isHardStateDirty ? hardState : nil,
-          entries: entries)))
+    let request = PersistRequest(
+      sequence: lastPersistRequested, hardState: isHardStateDirty ? hardState : nil,
+      entries: entries)
+    effects.append(.persist(request))
     isHardStateDirty = false
     if !entries.isEmpty { log.recordPersistStarted(lastPersistRequested) }
   }

@@ -6,6 +6,7 @@ import Base
 /// responded to a heartbeat with its number or a later one. Clocks are not used, because a paused
 /// leader cannot tell from its clock whether it is still the leader.
 struct ReadIndexRounds {
+  /// A pending read: from this node's client, or forwarded by a follower.
   enum Origin: Hashable {
     case local(ReadContext)
     case remote(NodeID, ReadContext)
@@ -27,7 +28,7 @@ struct ReadIndexRounds {
   private var unconfirmed = Deque<Round>()
   private(set) var waiting: [Origin] = []
 
-  /// Returns false if too many reads are waiting.
+  /// Adds a read to the next round. Returns false if too many reads are waiting.
   mutating func add(_ read: Origin) -> Bool {
     guard waiting.count < ReadIndexRounds.waitingMax else { return false }
     waiting.append(read)

@@ -38,7 +38,7 @@ final class ClientCoreRunner {
   /// Fails all current and future operations with `cancelled`.
   func cancelAll() {
     host.enqueue(.close)
-    // Release the connection after the core's last step, which releases the streams.
+    // Release the connection after `ClientCore` has handled `close`, which releases the streams.
     loop.atIterationEnd { [weak self] in self?.currentConnection = nil }
   }
 

@@ -14,9 +14,7 @@ final class ClientTaskDispatcher {
   /// The watches for which progress was requested before they started.
   private var pendingProgressRequests: Set<StoreWatchID> = []
 
-  init(
-    _ configuration: ClientCore.Configuration, connections: ConnectionTable, loop: EventLoop
-  ) {
+  init(_ configuration: ClientCore.Configuration, connections: ConnectionTable, loop: EventLoop) {
     runner = ClientCoreRunner(configuration, connections: connections, loop: loop) {
       [weak self] report in
       self?.handle(report)
@@ -85,7 +83,12 @@ final class ClientTaskDispatcher {
       if let inbox = calls.removeValue(forKey: id) {
         inbox.deliver(result)
       } else if let inbox = renewals[id] {
-        deliverRenewal(id, inbox, result)
+        let renewal = result.flatMap { bytes in
+          Result { () throws(ProtobufError) in try LeaseKeepAliveResponse(decoding: bytes) }
+            .mapError(StoreError.malformedResponse)
+        }
+        if case .failure = renewal { renewals[id] = nil }
+        inbox.deliver(renewal)
       }
     case .delivered(let id, let result):
       guard let inbox = watches[id] else { return }
@@ -94,20 +97,4 @@ final class ClientTaskDispatcher {
     }
   }
 
-  private func deliverRenewal(
-    _ id: StoreCallID, _ inbox: ResultQueue<LeaseKeepAliveResponse>,
-    _ result: Result<Bytes, StoreError>
-  ) {
-    do throws(StoreError) {
-      let response = try result.get()
-      do throws(ProtobufError) {
-        inbox.deliver(.success(try LeaseKeepAliveResponse(decoding: response)))
-      } catch {
-        throw .malformedResponse(error)
-      }
-    } catch {
-      renewals[id] = nil
-      inbox.deliver(.failure(error))
-    }
-  }
 }

@@ -35,7 +35,7 @@ final class ResultQueue<Element: Sendable>: Sendable {
   // MARK: - Consumer
 
   /// Returns the next element. The first call starts the producer. Cancelling the task permanently
-  /// ends the inbox and throws `cancelled`.
+  /// ends the queue and throws `cancelled`.
   func next() async throws(StoreError) -> Element {
     let result: Result<Element, StoreError> = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
@@ -47,7 +47,7 @@ final class ResultQueue<Element: Sendable>: Sendable {
     return try result.get()
   }
 
-  /// Can be called from any thread.
+  /// Cancels the producer and ends the queue. It can be called from any thread.
   func cancel() {
     loop.submit { [self] in
       guard state.value.terminalError == nil else { return }
@@ -60,7 +60,7 @@ final class ResultQueue<Element: Sendable>: Sendable {
 
   private func readNext(_ reader: @escaping (Result<Element, StoreError>) -> Void) {
     if let element = state.value.elements.popFirst() {
-      if state.value.isPaused, state.value.elements.count <= BufferLimits.elements / 4 {
+      if state.value.isPaused, state.value.elements.count <= unreadElementsMax / 4 {
         setPaused(false)
       }
       return reader(.success(element))
@@ -85,7 +85,7 @@ final class ResultQueue<Element: Sendable>: Sendable {
     state.value.elements.append(element)
     // Pause again at each multiple of the limit, because a watch that has reconnected is not paused
     // on its new connection.
-    if state.value.elements.count.isMultiple(of: BufferLimits.elements) { setPaused(true) }
+    if state.value.elements.count.isMultiple(of: unreadElementsMax) { setPaused(true) }
   }
 
   private func finishWithError(_ error: StoreError) {
@@ -99,7 +99,5 @@ final class ResultQueue<Element: Sendable>: Sendable {
   }
 }
 
-private enum BufferLimits {
-  /// The number of unread elements at which the producer is paused.
-  static let elements = 256
-}
+/// The number of unread elements at which the producer is paused.
+private let unreadElementsMax = 256

@@ -28,11 +28,7 @@ public final class StoreClient: Sendable {
     options: StoreClientOptions = StoreClientOptions(), loop: EventLoop
   ) throws(StoreError) {
     let parsed: [StoreEndpoint]
-    do {
-      parsed = try StoreEndpoint.parseList(endpoints)
-    } catch {
-      throw .endpoint(error)
-    }
+    do { parsed = try StoreEndpoint.parseList(endpoints) } catch { throw .endpoint(error) }
     self.init(
       endpoints: parsed, credentials: credentials, options: options,
       connector: TransportConnector(credentials: credentials, options: options, loop: loop),
@@ -115,11 +111,13 @@ public final class StoreClient: Sendable {
     _ request: UnaryRequest
   ) async throws(StoreError) -> Response {
     let response = try await send(request)
-    do {
-      return try Response(decoding: response)
-    } catch {
-      throw .malformedResponse(error)
-    }
+    do { return try Response(decoding: response) } catch { throw .malformedResponse(error) }
+  }
+
+  private func call<Response: ProtobufMessage>(
+    _ method: MethodPath, _ message: some ProtobufMessage
+  ) async throws(StoreError) -> Response {
+    try await call(UnaryRequest(method, message))
   }
 
   // MARK: - Keys
@@ -130,7 +128,7 @@ public final class StoreClient: Sendable {
 
   /// Reads a range with RangeStream, so that no single message has to hold all of it.
   public func rangeStream(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
-    var reader = ProtobufReader(try await send(.rangeStream(request)))
+    var reader = ProtobufReader(try await send(UnaryRequest(.rangeStream, request)))
     var merged = RangeResponse()
     // Merge the messages here, because decoding them as one RangeStreamResponse would copy all
     // earlier keys for each message.
@@ -182,9 +180,7 @@ public final class StoreClient: Sendable {
   // MARK: - Leases
 
   /// `ttl` is in seconds and is raised to the store's minimum. With ID 0, the store chooses the ID.
-  public func leaseGrant(
-    ttl: Int64, id: Int64 = 0
-  ) async throws(StoreError) -> LeaseGrantResponse {
+  public func leaseGrant(ttl: Int64, id: Int64 = 0) async throws(StoreError) -> LeaseGrantResponse {
     try await call(.leaseGrant(LeaseGrantRequest(ttl: ttl, id: id)))
   }
 
@@ -196,11 +192,11 @@ public final class StoreClient: Sendable {
   public func leaseTimeToLive(
     id: Int64, keys: Bool = false
   ) async throws(StoreError) -> LeaseTimeToLiveResponse {
-    try await call(.leaseTimeToLive(LeaseTimeToLiveRequest(id: id, keys: keys)))
+    try await call(.leaseTimeToLive, LeaseTimeToLiveRequest(id: id, keys: keys))
   }
 
   public func leases() async throws(StoreError) -> LeaseLeasesResponse {
-    try await call(.leases())
+    try await call(.leaseLeases, LeaseLeasesRequest())
   }
 
   /// Throws `leaseExpired` if the lease does not exist.
@@ -240,7 +236,7 @@ public final class StoreClient: Sendable {
   public func sendAuthRequest<Request: AuthRequest>(
     _ request: Request
   ) async throws(StoreError) -> Request.Response {
-    try await call(.auth(Request.method, request))
+    try await call(Request.method, request)
   }
 
   /// Returns an auth token for a stream that `ClientCore` does not manage, or nil if none is
@@ -262,33 +258,33 @@ public final class StoreClient: Sendable {
   }
 
   public func memberList(linearizable: Bool = true) async throws(StoreError) -> MemberListResponse {
-    try await call(.memberList(MemberListRequest(linearizable: linearizable)))
+    try await call(.memberList, MemberListRequest(linearizable: linearizable))
   }
 
   public func memberAdd(
     peerURLs: [String], isLearner: Bool
   ) async throws(StoreError) -> MemberAddResponse {
-    try await call(.memberAdd(MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner)))
+    try await call(.memberAdd, MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner))
   }
 
   /// Returns once the cluster no longer depends on the member, which may then be shut down.
   public func memberRemove(id: UInt64) async throws(StoreError) -> MemberRemoveResponse {
-    try await call(.memberRemove(MemberRemoveRequest(id: id)))
+    try await call(.memberRemove, MemberRemoveRequest(id: id))
   }
 
   public func memberUpdate(
     id: UInt64, peerURLs: [String]
   ) async throws(StoreError) -> MemberUpdateResponse {
-    try await call(.memberUpdate(MemberUpdateRequest(id: id, peerURLs: peerURLs)))
+    try await call(.memberUpdate, MemberUpdateRequest(id: id, peerURLs: peerURLs))
   }
 
   public func memberPromote(id: UInt64) async throws(StoreError) -> MemberPromoteResponse {
-    try await call(.memberPromote(MemberPromoteRequest(id: id)))
+    try await call(.memberPromote, MemberPromoteRequest(id: id))
   }
 
   /// Only the leader accepts this call, so use a client with only the leader's endpoint.
   public func moveLeader(to id: UInt64) async throws(StoreError) -> MoveLeaderResponse {
-    try await call(.moveLeader(MoveLeaderRequest(targetID: id)))
+    try await call(.moveLeader, MoveLeaderRequest(targetID: id))
   }
 
   /// Returns a backup of the member at the first endpoint. It starts when the first chunk is
@@ -305,7 +301,7 @@ public final class StoreClient: Sendable {
 
   /// Returns the status of the connected member, so use a client with one endpoint.
   public func status() async throws(StoreError) -> StatusResponse {
-    try await call(.status())
+    try await call(.status, StatusRequest())
   }
 
   public func alarm(_ request: AlarmRequest) async throws(StoreError) -> AlarmResponse {
@@ -314,27 +310,27 @@ public final class StoreClient: Sendable {
 
   /// Returns the connected member's key space hash at a revision (0 means the latest).
   public func hashKV(revision: Int64 = 0) async throws(StoreError) -> HashKVResponse {
-    try await call(.hashKV(HashKVRequest(revision: revision)))
+    try await call(.hashKV, HashKVRequest(revision: revision))
   }
 
   /// Makes the connected member release all unused space.
   public func defragment() async throws(StoreError) -> DefragmentResponse {
-    try await call(.defragment)
+    try await call(.defragment, DefragmentRequest())
   }
 
   /// Applies changes imported from another store. An empty request only queries the progress.
   public func applyImport(_ request: ImportRequest) async throws(StoreError) -> ImportResponse {
-    try await call(.applyImport(request))
+    try await call(.importApply, request)
   }
 
   /// Returns the current certificate roles, as the JSON document that was applied.
   public func certificateRoles() async throws(StoreError) -> CertificateRolesGetResponse {
-    try await call(.certificateRoles())
+    try await call(.certificateRolesGet, CertificateRolesGetRequest())
   }
 
   public func applyCertificateRoles(
     document: Bytes
   ) async throws(StoreError) -> CertificateRolesApplyResponse {
-    try await call(.applyCertificateRoles(CertificateRolesApplyRequest(document: document)))
+    try await call(.certificateRolesApply, CertificateRolesApplyRequest(document: document))
   }
 }

@@ -36,7 +36,7 @@ public struct LeaseKeepAlive: AsyncSequence, Sendable {
   }
 }
 
-/// Owns an inbox, and cancels its producer when the last reader is released.
+/// Owns a `ResultQueue`, and cancels its producer when the last reader is released.
 final class Subscription<Element: Sendable>: Sendable {
   let inbox: ResultQueue<Element>
 
@@ -62,9 +62,7 @@ public struct SubscriptionIterator<Element: Sendable>: AsyncIteratorProtocol {
     try await subscription.next()
   }
 
-  public mutating func next(
-    isolation: isolated (any Actor)?
-  ) async throws(StoreError) -> Element? {
+  public mutating func next(isolation: isolated (any Actor)?) async throws(StoreError) -> Element? {
     try await subscription.next()
   }
 }

@@ -58,7 +58,7 @@ extension ClientCore {
     switch rule {
     case .onlyIfNotSent: remaining
     case .repeatable:
-      configuration.endpointCount > 1 ? min(remaining, configuration.attemptTimeoutMax) : remaining
+      configuration.endpointCount > 1 ? min(remaining, configuration.requestTimeout / 2) : remaining
     case .stream: min(remaining, renewalTimeout)
     }
   }
@@ -173,8 +173,4 @@ extension ClientCore {
     emit(.report(.responded(id, call.request.method, .success(response))))
     scheduleRetry(stream, .milliseconds(ttl * 1_000 / 3))
   }
-}
-
-extension ClientCore.Configuration {
-  fileprivate var attemptTimeoutMax: Duration { requestTimeout / 2 }
 }

@@ -29,7 +29,7 @@ extension ClientCore {
     openStream(id, after: StreamID(owner: .watch(id), attempt: 0))
   }
 
-  /// `stream` identifies the previous attempt.
+  /// Opens a new stream for a watch. `stream` identifies the previous attempt.
   mutating func openStream(_ id: StoreWatchID, after stream: StreamID) {
     guard var watch = watches[id], watch.attempt == stream.attempt else { return }
     if deferUntilTokenAvailable(after: stream) { return }

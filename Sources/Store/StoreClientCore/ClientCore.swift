@@ -35,6 +35,7 @@ public struct ClientCore: Core {
 
   /// Identifies one attempt of a call or watch, which is one stream on a connection.
   public struct StreamID: Hashable, Sendable {
+    /// The call or watch that an attempt belongs to.
     public enum Owner: Hashable, Sendable {
       case call(StoreCallID)
       case watch(StoreWatchID)
@@ -83,6 +84,7 @@ public struct ClientCore: Core {
     case wake(at: Instant)
   }
 
+  /// A result for the code that started a call or watch.
   public enum Report: Hashable, Sendable {
     case responded(StoreCallID, MethodPath, Result<Bytes, StoreError>)
     /// A batch of watch events, or the failure that ends the watch.
@@ -93,7 +95,8 @@ public struct ClientCore: Core {
   var calls: [StoreCallID: OpenCall] = [:]
   var watches: [StoreWatchID: OpenWatch] = [:]
   var authentication: ClientAuthState
-  /// Incremented at each failover. Modulo the endpoint count, it is the endpoint in use.
+  /// Incremented at each failover. The index of the endpoint in use is this value modulo the number
+  /// of endpoints.
   private(set) var endpointCounter: Int
   /// The endpoint at which a call last timed out. It is cleared when a later call succeeds.
   var timedOutEndpoint: Int?
@@ -111,7 +114,8 @@ public struct ClientCore: Core {
   private struct ScheduledRetry: Comparable {
     let until: Instant
     let order: UInt64
-    /// The previous attempt. The retry is ignored if a newer attempt exists or its owner has ended.
+    /// The previous attempt. The retry is ignored if a newer attempt exists or the call or watch
+    /// has ended.
     let stream: StreamID
 
     static func < (left: ScheduledRetry, right: ScheduledRetry) -> Bool {

@@ -58,15 +58,10 @@ extension StoreWatchDelivery {
 
 extension StoreResult {
   init(to method: MethodPath, _ result: Result<Bytes, StoreError>) {
-    do throws(StoreError) {
-      let bytes = try result.get()
-      do throws(ProtobufError) {
-        self = try StoreResult(to: method, bytes)
-      } catch {
-        throw .malformedResponse(error)
-      }
-    } catch {
-      self.init(failure: error)
+    switch result {
+    // A response that cannot be decoded does not show whether the request was applied.
+    case .success(let bytes): self = (try? StoreResult(to: method, bytes)) ?? .unknown
+    case .failure(let error): self.init(failure: error)
     }
   }
 

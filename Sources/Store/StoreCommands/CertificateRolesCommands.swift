@@ -10,9 +10,7 @@ extension StoreCommand {
     "certificate-roles", "get",
     summary: "Print the roles (permissions) of client certificates as JSON."
   ) { (_, session) async throws(CommandFailure) in
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.certificateRoles()
-    }
+    let response = try await session.withClient { try await $0.certificateRoles() }
     if response.document.isEmpty {
       session.console.writeError(
         "no certificate roles are defined, so every client certificate can access every key\n")
@@ -26,10 +24,7 @@ extension StoreCommand {
       var out = ByteBuffer()
       ResponsePrinter(style).renderSimple(kv, into: &out)
       session.console.write(out.take())
-    case .json:
-      try session.writeOutput { (out) throws(CommandFailure) in
-        out.writeLine(goJSON: try response.json)
-      }
+    case .json: session.console.write(Bytes(try response.json.goEscapedText + "\n"))
     case .fields, .table, .protobuf: throw session.printer.style.format.unsupported
     }
   }
@@ -38,20 +33,17 @@ extension StoreCommand {
     "certificate-roles", "apply", operands: "<file, or - for standard input>",
     summary: "Replace client certificate permissions from a JSON file (admin only)."
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1, let path = values.operands.first else {
-      throw CommandFailure(.badArguments, "certificate-roles apply command needs a file")
-    }
+    let path = try values.requireOneOperand("certificate-roles apply command needs a file")
     let document = try session.readDocument(path)
     do throws(JSONError) {
       _ = try JSONValue(parsing: document)
     } catch {
       throw CommandFailure(.invalidInput, "\(path): \(error)")
     }
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.applyCertificateRoles(document: document)
+    let response = try await session.withClient {
+      try await $0.applyCertificateRoles(document: document)
     }
-    let revision = response.revision
-    session.console.write(Bytes("certificate roles applied at revision \(revision)\n"))
+    session.console.write(Bytes("certificate roles applied at revision \(response.revision)\n"))
   }
 }
 
@@ -68,11 +60,9 @@ extension CommandSession {
 extension CertificateRolesGetResponse {
   fileprivate var json: JSONValue {
     get throws(CommandFailure) {
-      if document.isEmpty { return ["revision": .number(JSONNumber(revision)), "roles": nil] }
       do throws(JSONError) {
-        return [
-          "revision": .number(JSONNumber(revision)), "roles": try JSONValue(parsing: document),
-        ]
+        let roles = document.isEmpty ? .null : try JSONValue(parsing: document)
+        return ["revision": .number(JSONNumber(revision)), "roles": roles]
       } catch {
         throw CommandFailure(.error, "the store's certificate roles are not valid JSON: \(error)")
       }

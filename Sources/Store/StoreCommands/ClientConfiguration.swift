@@ -77,15 +77,19 @@ public struct ClientConfiguration: Hashable, Sendable {
     try validate(allowsPlaintext: values.boolean("insecure-transport"))
   }
 
+  func withOnly(endpoint: String) -> ClientConfiguration {
+    var single = self
+    single.endpoints = [endpoint]
+    return single
+  }
+
   private func validate(allowsPlaintext: Bool) throws(CommandFailure) {
     if (credentials.certificate == nil) != (credentials.key == nil) {
       throw CommandFailure(
         .badArguments, "empty certificate or key file",
         hint: "Set both --cert and --key, or both KEELSON_CERT and KEELSON_KEY.")
     }
-    if allowsPlaintext { return }
-    let plain = endpoints.first { $0.hasPrefix("http://") }
-    if let plain {
+    if !allowsPlaintext, let plain = endpoints.first(where: { $0.hasPrefix("http://") }) {
       throw CommandFailure(
         .badArguments, "\(plain) does not use TLS, but --insecure-transport=false is set")
     }

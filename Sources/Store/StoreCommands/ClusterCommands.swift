@@ -9,23 +9,15 @@ extension StoreCommand {
   private static let alarmList = StoreCommand(
     "alarm", "list", summary: "List all alarms."
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.isEmpty else {
-      throw CommandFailure(.badArguments, "alarm list command accepts no arguments")
-    }
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.alarm(AlarmRequest(action: .get))
-    }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    try values.requireOperands(0, "alarm list command accepts no arguments")
+    let response = try await session.withClient { try await $0.alarm(AlarmRequest(action: .get)) }
+    try session.show(response, using: session.printer.render)
   }
 
   private static let alarmDisarm = StoreCommand(
     "alarm", "disarm", summary: "Disarm (clear) all alarms, such as NOSPACE."
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.isEmpty else {
-      throw CommandFailure(.badArguments, "alarm disarm command accepts no arguments")
-    }
+    try values.requireOperands(0, "alarm disarm command accepts no arguments")
     // Member 0 and alarm NONE are not wildcards, so each active alarm needs its own request.
     let response = try await session.withClient { (client) async throws(StoreError) in
       var all = AlarmResponse()
@@ -36,23 +28,19 @@ extension StoreCommand {
       }
       return all
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    try session.show(response, using: session.printer.render)
   }
 
   private static let endpointStatus = StoreCommand(
     "endpoint", "status", summary: "Print each endpoint's status.", flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
-    let (responses, failures) = try await session.callEachEndpoint(values) {
+    let (responses, failures) = try await session.callEachEndpoint(session.endpoints(values)) {
       (client) async throws(StoreError) in try await client.status()
     }
     for (endpoint, error) in failures {
       session.printError("Failed to get the status of endpoint \(endpoint) (\(error))")
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(responses, into: &out)
-    }
+    try session.show(responses, using: session.printer.render)
     // etcdctl exits with status 1 and no further message.
     if !failures.isEmpty { throw CommandFailure(.error, "") }
   }
@@ -67,15 +55,13 @@ extension StoreCommand {
     }
   ) { (values, session) async throws(CommandFailure) in
     let revision = values.integer("rev")
-    let (responses, failures) = try await session.callEachEndpoint(values) {
+    let (responses, failures) = try await session.callEachEndpoint(session.endpoints(values)) {
       (client) async throws(StoreError) in try await client.hashKV(revision: revision)
     }
     for (endpoint, error) in failures {
       session.printError("Failed to get the hash of endpoint \(endpoint) (\(error))")
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(responses, into: &out)
-    }
+    try session.show(responses, using: session.printer.render)
     let hashes = responses.map(\.response)
     for revision in HashKVResponse.revisionsWithDifferentHashes(hashes, requested: revision) {
       session.printError(
@@ -89,7 +75,7 @@ extension StoreCommand {
     "defrag", summary: "Release the disk space that compaction has freed.",
     flags: declareClusterFlag
   ) { (values, session) async throws(CommandFailure) in
-    let (responses, failures) = try await session.callEachEndpoint(values) {
+    let (responses, failures) = try await session.callEachEndpoint(session.endpoints(values)) {
       (client) async throws(StoreError) in try await client.defragment()
     }
     for response in responses {
@@ -174,14 +160,12 @@ extension CommandSession {
   }
 
   fileprivate func callEachEndpoint<Response: Hashable & Sendable>(
-    _ values: FlagValues,
+    _ endpoints: [String],
     _ body: @escaping @Sendable (StoreClient) async throws(StoreError) -> Response
-  ) async throws(CommandFailure) -> (
-    answers: [EndpointResponse<Response>], failures: [(endpoint: String, error: StoreError)]
+  ) async -> (
+    responses: [EndpointResponse<Response>], failures: [(endpoint: String, error: StoreError)]
   ) {
-    let endpoints = try await endpoints(values)
-    let results = await mapConcurrently(endpoints) { endpoint in await callEndpoint(endpoint, body)
-    }
+    let results = await mapConcurrently(endpoints) { await callEndpoint($0, body) }
     var responses: [EndpointResponse<Response>] = []
     var failures: [(endpoint: String, error: StoreError)] = []
     for (endpoint, result) in zip(endpoints, results) {
@@ -196,30 +180,18 @@ extension CommandSession {
 
   /// Returns the status of every endpoint that responds. Fails only if none does.
   func fetchEndpointStatuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
-    let results = await mapConcurrently(configuration.endpoints) { endpoint in
-      await callEndpoint(endpoint) { (client) async throws(StoreError) in try await client.status()
-      }
+    let (responses, failures) = await callEachEndpoint(configuration.endpoints) {
+      (client) async throws(StoreError) in try await client.status()
     }
-    var responses: [EndpointResponse<StatusResponse>] = []
-    var failure = StoreError.timedOut(cause: nil)
-    for (endpoint, result) in zip(configuration.endpoints, results) {
-      switch result {
-      case .success(let status):
-        responses.append(EndpointResponse(endpoint: endpoint, response: status))
-      case .failure(let error): failure = error
-      }
-    }
-    guard !responses.isEmpty else { throw CommandFailure(failure) }
+    if responses.isEmpty { throw CommandFailure(failures.last?.error ?? .timedOut(cause: nil)) }
     return responses
   }
 
   func callEndpoint<Response: Sendable>(
     _ endpoint: String, _ body: @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async -> Result<Response, StoreError> {
-    var single = configuration
-    single.endpoints = [endpoint]
     do throws(StoreError) {
-      return .success(try await body(try console.connect(single)))
+      return .success(try await body(console.connect(configuration.withOnly(endpoint: endpoint))))
     } catch {
       return .failure(error)
     }
@@ -237,15 +209,13 @@ extension CommandSession {
       return try await client.alarm(AlarmRequest(action: .get)).alarms
     }
     let latency = ContinuousClock.now - started
-    switch result {
-    case .success(let alarms) where !alarms.isEmpty:
-      let names = alarms.map { $0.alarm.goText + " " }.joined()
-      return EndpointHealth(
-        endpoint: endpoint, latency: latency, error: "Active Alarm(s): " + names)
-    case .success, .failure(.status(.permissionDenied)):
-      return EndpointHealth(endpoint: endpoint, latency: latency, error: nil)
-    case .failure(let error):
-      return EndpointHealth(endpoint: endpoint, latency: latency, error: error.description)
-    }
+    let error: String? =
+      switch result {
+      case .success(let alarms) where !alarms.isEmpty:
+        "Active Alarm(s): " + alarms.map { $0.alarm.name + " " }.joined()
+      case .success, .failure(.status(.permissionDenied)): nil
+      case .failure(let error): error.description
+      }
+    return EndpointHealth(endpoint: endpoint, latency: latency, error: error)
   }
 }

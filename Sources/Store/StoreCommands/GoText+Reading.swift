@@ -41,9 +41,8 @@ extension GoStringFormatting {
     case "U": return consumeScalar(from: &text, digits: 8)
     case "0"..."7":
       text = letter.description + text
-      return consumeNumber(from: &text, digits: 3, radix: 8).flatMap { UInt8(exactly: $0) }.map {
-        [$0]
-      }
+      let number = consumeNumber(from: &text, digits: 3, radix: 8)
+      return number.flatMap { UInt8(exactly: $0) }.map { [$0] }
     default: return nil
     }
   }
@@ -71,10 +70,7 @@ extension GoStringFormatting {
   static func hex(_ number: UInt64) -> String { String(number, radix: 16) }
 
   /// Formats a lease ID like `%016x`.
-  static func paddedHex(_ number: Int64) -> String {
-    let digits = String(UInt64(bitPattern: number), radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-  }
+  static func paddedHex(_ number: Int64) -> String { Hex.zeroPadded(UInt64(bitPattern: number)) }
 
   /// Returns the error message of strconv.ParseInt for `text`.
   static func parseIntErrorMessage(_ text: String) -> String {

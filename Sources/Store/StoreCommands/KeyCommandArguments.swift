@@ -16,8 +16,7 @@ enum KeyCommandArguments {
   static func declareGetFlags(_ flags: inout FlagSet) {
     declareConsistencyFlag(&flags)
     flags.declare("order", .text, help: "Order of results; ASCEND or DESCEND")
-    flags.declare(
-      "sort-by", .text, help: "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION")
+    flags.declare("sort-by", .text, help: "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION")
     flags.declare(
       "limit", .integer, default: "0", help: "Maximum number of results; 0 means no limit")
     flags.declare("prefix", .boolean, help: "Get keys with matching prefix")
@@ -112,7 +111,7 @@ enum KeyCommandArguments {
   /// `input` reads all of standard input, and is called only if no value is given. It returns nil
   /// if standard input is unavailable.
   static func makePutRequest(
-    _ values: FlagValues, input: () throws(CommandFailure) -> Bytes?
+    _ values: FlagValues, input: () -> Bytes?
   ) throws(CommandFailure) -> PutRequest {
     let operands = values.operands
     let wrongCount = CommandFailure(
@@ -123,14 +122,11 @@ enum KeyCommandArguments {
     request.ignoreValue = values.boolean("ignore-value")
     request.ignoreLease = values.boolean("ignore-lease")
     if request.ignoreValue {
-      guard operands.count == 1 else {
-        throw CommandFailure(
-          .badArguments, "put command needs only 1 argument when 'ignore-value' is set")
-      }
+      try values.requireOperands(1, "put command needs only 1 argument when 'ignore-value' is set")
     } else if operands.count > 1 {
       request.value = ArgumentEncoding.decode(operands[1])
     } else {
-      guard let value = try input(), !value.isEmpty else { throw wrongCount }
+      guard let value = input(), !value.isEmpty else { throw wrongCount }
       request.value = value
     }
     let lease = values.text("lease")

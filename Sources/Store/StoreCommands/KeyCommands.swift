@@ -21,21 +21,18 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "print-value-only is only for `--write-out=simple`")
     }
     style.valueOnly = get.valueOnly
-    let printer = ResponsePrinter(style)
-    if style.format == .table { throw style.format.unsupported }
+    try session.rejectTableFormat()
     // A count-only request returns no keys, so `keysOnly` is not needed.
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
     if values.boolean("wait") { try await session.awaitKey(of: request, values) }
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await values.boolean("stream") ? client.rangeStream(request) : client.range(request)
+    let response = try await session.withClient {
+      try await values.boolean("stream") ? $0.rangeStream(request) : $0.range(request)
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      if request.countOnly {
-        try printer.render(count: response, into: &out)
-      } else {
-        try printer.render(response, into: &out)
-      }
+    if request.countOnly, style.format == .simple {
+      session.console.write(Bytes("\(response.count)\n"))
+    } else {
+      try session.show(response, using: ResponsePrinter(style).render)
     }
   }
 
@@ -43,16 +40,10 @@ extension StoreCommand {
     "put", operands: "<key> [value, else from standard input]",
     summary: "Put the given key into the store.", flags: KeyCommandArguments.declarePutFlags
   ) { (values, session) async throws(CommandFailure) in
-    let request = try KeyCommandArguments.makePutRequest(values) {
-      () throws(CommandFailure) in session.console.readAll()
-    }
+    let request = try KeyCommandArguments.makePutRequest(values, input: session.console.readAll)
     try session.rejectTableFormat()
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.put(request)
-    }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    let response = try await session.withClient { try await $0.put(request) }
+    try session.show(response, using: session.printer.render)
   }
 
   static let delete = StoreCommand(
@@ -64,21 +55,16 @@ extension StoreCommand {
     try session.rejectTableFormat()
     if values.operands.count == 2, !values.boolean("range") {
       // `del a b` is easily mistaken for deleting two keys.
-      let (first, end) = (
-        GoStringFormatting.quoted(request.key), GoStringFormatting.quoted(request.rangeEnd)
-      )
+      let first = GoStringFormatting.quoted(request.key)
+      let end = GoStringFormatting.quoted(request.rangeEnd)
       session.console.writeError(
         Bytes(
           "Warning: all keys from \(first) up to \(end) will be deleted in 2 seconds. "
             + "Press Ctrl-C to cancel, or pass --range to skip the delay.\n"))
       try? await Task.sleep(for: .seconds(2))
     }
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.deleteRange(request)
-    }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    let response = try await session.withClient { try await $0.deleteRange(request) }
+    try session.show(response, using: session.printer.render)
   }
 
   static let compact = StoreCommand(
@@ -91,15 +77,13 @@ extension StoreCommand {
       )
     }
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1, let text = values.operands.first else {
-      throw CommandFailure(.badArguments, "compaction command needs 1 argument")
-    }
+    let text = try values.requireOneOperand("compaction command needs 1 argument")
     guard let revision = Int64(text) else {
       throw CommandFailure(.error, GoStringFormatting.parseIntErrorMessage(text))
     }
     let physical = values.boolean("physical")
-    _ = try await session.withClient { (client) async throws(StoreError) in
-      try await client.compact(CompactionRequest(revision: revision, physical: physical))
+    _ = try await session.withClient {
+      try await $0.compact(CompactionRequest(revision: revision, physical: physical))
     }
     session.console.write(Bytes("compacted revision \(revision)\n"))
   }
@@ -111,23 +95,18 @@ extension StoreCommand {
         "interactive", letter: "i", .boolean, help: "prompt for each part of the transaction")
     }
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.isEmpty else {
-      throw CommandFailure(.badArguments, "txn command does not accept argument")
-    }
+    try values.requireOperands(0, "txn command does not accept argument")
     let request = try await session.readTransaction(prompts: values.boolean("interactive"))
     try session.rejectTableFormat()
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.txn(request)
-    }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    let response = try await session.withClient { try await $0.txn(request) }
+    try session.show(response, using: session.printer.render)
   }
 }
 
 extension CommandSession {
+
   func show(_ response: RangeResponse) throws(CommandFailure) {
-    try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out) }
+    try show(response, using: printer.render)
   }
 
   /// Throws if the output format is `table`, which only member and endpoint commands support. Call

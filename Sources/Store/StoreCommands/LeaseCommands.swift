@@ -10,32 +10,26 @@ extension StoreCommand {
   private static let leaseGrant = StoreCommand(
     "lease", "grant", operands: "<ttl in seconds>", summary: "Create a lease."
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1, let text = values.operands.first else {
-      throw CommandFailure(.badArguments, "lease grant command needs TTL argument")
-    }
+    let text = try values.requireOneOperand("lease grant command needs TTL argument")
     guard let ttl = Int64(text) else {
       throw CommandFailure(
         .badArguments, "bad TTL (\(GoStringFormatting.parseIntErrorMessage(text)))")
     }
     try session.checkLeaseOutputFormat()
     let response = try await session.callWrappingError(prefix: "failed to grant lease") {
-      (client) async throws(StoreError) in try await client.leaseGrant(ttl: ttl)
+      try await $0.leaseGrant(ttl: ttl)
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    try session.show(response, using: session.printer.render)
   }
 
   private static let leaseRevoke = StoreCommand(
     "lease", "revoke", operands: "<lease ID>", summary: "Revoke a lease and delete its keys."
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1, let text = values.operands.first else {
-      throw CommandFailure(.badArguments, "lease revoke command needs 1 argument")
-    }
+    let text = try values.requireOneOperand("lease revoke command needs 1 argument")
     let id = try parseLeaseID(text)
     try session.checkLeaseOutputFormat()
     let response = try await session.callWrappingError(prefix: "failed to revoke lease") {
-      (client) async throws(StoreError) in try await client.leaseRevoke(id: id)
+      try await $0.leaseRevoke(id: id)
     }
     try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, id: id, into: &out)
@@ -47,13 +41,10 @@ extension StoreCommand {
     summary: "Show the remaining time to live (TTL) of a lease.",
     flags: { $0.declare("keys", .boolean, help: "also list the keys attached to the lease") }
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1, let text = values.operands.first else {
-      throw CommandFailure(.badArguments, "lease timetolive command needs lease ID as argument")
-    }
+    let text = try values.requireOneOperand("lease timetolive command needs lease ID as argument")
     let (id, withKeys) = (try parseLeaseID(text), values.boolean("keys"))
     let response = try await session.withClient(failingWith: .badConnection) {
-      (client) async throws(StoreError) in
-      try await client.leaseTimeToLive(id: id, keys: withKeys)
+      try await $0.leaseTimeToLive(id: id, keys: withKeys)
     }
     try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, withKeys: withKeys, into: &out)
@@ -64,29 +55,23 @@ extension StoreCommand {
     "lease", "list", summary: "List all active leases."
   ) { (_, session) async throws(CommandFailure) in
     let response = try await session.withClient(failingWith: .badConnection) {
-      (client) async throws(StoreError) in try await client.leases()
+      try await $0.leases()
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    try session.show(response, using: session.printer.render)
   }
 
   private static let leaseKeepAlive = StoreCommand(
     "lease", "keep-alive", operands: "<lease ID>", summary: "Renew a lease until interrupted.",
     flags: { $0.declare("once", .boolean, help: "renew the lease once and exit") }
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1, let text = values.operands.first else {
-      throw CommandFailure(.badArguments, "lease keep-alive command needs lease ID as argument")
-    }
+    let text = try values.requireOneOperand("lease keep-alive command needs lease ID as argument")
     let id = try parseLeaseID(text)
     try session.checkLeaseOutputFormat()
     if values.boolean("once") {
       let response = try await session.withClient(failingWith: .badConnection) {
-        (client) async throws(StoreError) in try await client.keepAliveOnce(id: id)
+        try await $0.keepAliveOnce(id: id)
       }
-      try session.writeOutput { (out) throws(CommandFailure) in
-        try session.printer.render(response, into: &out)
-      }
+      try session.show(response, using: session.printer.render)
     } else {
       try await session.keepLeaseAlive(id)
     }
@@ -110,9 +95,9 @@ extension CommandSession {
     }
   }
 
-  /// Like `call`, but wraps the store's error message in etcdctl's prefix.
+  /// Like `withClient`, but wraps the store's error message in etcdctl's prefix.
   fileprivate func callWrappingError<Response>(
-    prefix: String, _ body: (StoreClient) async throws(StoreError) -> Response
+    prefix: String, _ body: (StoreClient) async throws -> Response
   ) async throws(CommandFailure) -> Response {
     do { return try await withClient(body) } catch {
       throw CommandFailure(error.code, "\(prefix) (\(error.message))", hint: error.hint)
@@ -121,10 +106,9 @@ extension CommandSession {
 
   fileprivate func keepLeaseAlive(_ id: Int64) async throws(CommandFailure) {
     do throws(StoreError) {
-      for try await response in try startKeepAlive(for: id) {
+      for try await response in try console.connect(configuration).keepAlive(id: id) {
         do throws(CommandFailure) {
-          try writeOutput { (out) throws(CommandFailure) in try printer.render(response, into: &out)
-          }
+          try show(response, using: printer.render)
         } catch {
           console.writeError(Bytes(error.text))
         }
@@ -136,7 +120,4 @@ extension CommandSession {
     }
   }
 
-  private func startKeepAlive(for id: Int64) throws(StoreError) -> LeaseKeepAlive {
-    try console.connect(configuration).keepAlive(id: id)
-  }
 }

@@ -13,12 +13,10 @@ extension StoreCommand {
     flags: KeyCommandArguments.declareConsistencyFlag
   ) { (values, session) async throws(CommandFailure) in
     let isSerializable = try KeyCommandArguments.isSerializable(values)
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.memberList(linearizable: !isSerializable)
+    let response = try await session.withClient {
+      try await $0.memberList(linearizable: !isSerializable)
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    try session.show(response, using: session.printer.render)
   }
 
   private static let memberAdd = StoreCommand(
@@ -55,8 +53,8 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     let urls = try peerURLs(values)
     let member = try await session.findMember(singleOperand(of: values))
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.memberUpdate(id: member.id, peerURLs: urls)
+    let response = try await session.withClient {
+      try await $0.memberUpdate(id: member.id, peerURLs: urls)
     }
     try session.show(MemberChangeResult("updated in", member, response.header, response.members))
   }
@@ -66,9 +64,7 @@ extension StoreCommand {
     summary: "Promote a learner (non-voting member) to a voting member."
   ) { (values, session) async throws(CommandFailure) in
     let member = try await session.findMember(singleOperand(of: values))
-    let response = try await session.withClient { (client) async throws(StoreError) in
-      try await client.memberPromote(id: member.id)
-    }
+    let response = try await session.withClient { try await $0.memberPromote(id: member.id) }
     try session.show(MemberChangeResult("promoted in", member, response.header, response.members))
   }
 
@@ -84,10 +80,8 @@ extension StoreCommand {
       let urls = member.peerURLs.joined(separator: ",")
       throw CommandFailure(
         error.code, error.message,
-        hint:
-          "The member was removed but not added again. Run 'keelson store member add "
-          + "\(member.name) --peer-urls \(urls)'."
-      )
+        hint: "The member was removed but not added again. Run 'keelson store member add "
+          + "\(member.name) --peer-urls \(urls)'.")
     }
   }
 
@@ -106,9 +100,8 @@ extension StoreCommand {
       try await client.moveLeader(to: transferee)
     }
     if case .failure(let error) = result { throw CommandFailure(error) }
-    let (old, new) = (
-      GoStringFormatting.hex(leader.response.leader), GoStringFormatting.hex(transferee)
-    )
+    let old = GoStringFormatting.hex(leader.response.leader)
+    let new = GoStringFormatting.hex(transferee)
     session.console.write(Bytes("Leadership transferred from \(old) to \(new)\n"))
   }
 
@@ -137,9 +130,7 @@ extension StoreCommand {
 
 extension CommandSession {
   fileprivate func listMembers() async throws(CommandFailure) -> [Member] {
-    try await withClient { (client) async throws(StoreError) in
-      try await client.memberList().members
-    }
+    try await withClient { try await $0.memberList().members }
   }
 
   fileprivate func findMember(_ reference: String) async throws(CommandFailure) -> Member {
@@ -160,8 +151,8 @@ extension CommandSession {
   fileprivate func addMember(
     _ name: String, at urls: [String], isLearner: Bool
   ) async throws(CommandFailure) {
-    let response = try await withClient { (client) async throws(StoreError) in
-      try await client.memberAdd(peerURLs: urls, isLearner: isLearner)
+    let response = try await withClient {
+      try await $0.memberAdd(peerURLs: urls, isLearner: isLearner)
     }
     let member = response.member ?? Member()
     var outcome = MemberChangeResult(
@@ -171,13 +162,11 @@ extension CommandSession {
   }
 
   fileprivate func remove(_ member: Member) async throws(CommandFailure) {
-    let response = try await withClient { (client) async throws(StoreError) in
-      try await client.memberRemove(id: member.id)
-    }
+    let response = try await withClient { try await $0.memberRemove(id: member.id) }
     try show(MemberChangeResult("removed from", member, response.header, response.members))
   }
 
   fileprivate func show(_ outcome: MemberChangeResult) throws(CommandFailure) {
-    try writeOutput { (out) throws(CommandFailure) in try printer.render(outcome, into: &out) }
+    try show(outcome, using: printer.render)
   }
 }

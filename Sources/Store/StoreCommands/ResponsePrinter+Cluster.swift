@@ -24,14 +24,14 @@ extension ResponsePrinter {
     case .simple:
       // Match Go's text form of the message, which ends with a space.
       for alarm in response.alarms {
-        out.writeLine("memberID:\(alarm.memberID) alarm:\(alarm.alarm.goText) ")
+        out.writeLine("memberID:\(alarm.memberID) alarm:\(alarm.alarm.name) ")
       }
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields:
       renderHeader(response.header, into: &out)
       for alarm in response.alarms {
         renderField("MemberID", alarm.memberID, into: &out)
-        renderField("AlarmType", alarm.alarm.goText, into: &out)
+        renderField("AlarmType", alarm.alarm.name, into: &out)
         out.writeLine("")
       }
     case .protobuf: out.write(response.encoded)

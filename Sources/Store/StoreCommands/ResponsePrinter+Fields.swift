@@ -21,7 +21,7 @@ extension ResponsePrinter {
     for kv in response.prevKvs { renderFields(kv, prefix: "Prev", into: &out) }
   }
 
-  func renderFields(_ response: TxnResponse, into out: inout ByteBuffer) throws(CommandFailure) {
+  func renderFields(_ response: TxnResponse, into out: inout ByteBuffer) {
     renderHeader(response.header, into: &out)
     renderField("Succeeded", response.succeeded, into: &out)
     for operation in response.responses {
@@ -29,7 +29,7 @@ extension ResponsePrinter {
       case .range(let response): renderFields(response, into: &out)
       case .put(let response): renderFields(response, into: &out)
       case .deleteRange(let response): renderFields(response, into: &out)
-      case .txn(let response): try renderFields(response, into: &out)
+      case .txn(let response): renderFields(response, into: &out)
       case nil: break
       }
     }

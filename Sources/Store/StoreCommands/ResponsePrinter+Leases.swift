@@ -49,9 +49,8 @@ extension ResponsePrinter {
     _ response: LeaseTimeToLiveResponse, withKeys: Bool, into out: inout ByteBuffer
   ) {
     let name = "lease \(GoStringFormatting.paddedHex(response.id))"
-    if response.grantedTTL == 0 && response.ttl == -1 {
-      out.writeLine("\(name) already expired")
-      return
+    if response.grantedTTL == 0, response.ttl == -1 {
+      return out.writeLine("\(name) already expired")
     }
     out.write("\(name) granted with TTL(\(response.grantedTTL)s), remaining(\(response.ttl)s)")
     if withKeys {

@@ -28,9 +28,8 @@ extension ResponsePrinter {
       return out.writeLine(goJSON: object.value)
     }
     guard style.format == .simple else { return try render(outcome.list, into: &out) }
-    let (member, cluster) = (
-      paddedHex(outcome.member.id), paddedHex(outcome.list.header?.clusterID ?? 0)
-    )
+    let member = paddedHex(outcome.member.id)
+    let cluster = paddedHex(outcome.list.header?.clusterID ?? 0)
     out.writeLine("Member \(member) \(outcome.verb) cluster \(cluster)")
     guard let name = outcome.newName else { return }
     let initialCluster = outcome.list.members.flatMap { member in

@@ -21,14 +21,6 @@ struct ResponsePrinter: Sendable {
     }
   }
 
-  /// Renders only the count, for `--count-only`.
-  func render(count response: RangeResponse, into out: inout ByteBuffer) throws(CommandFailure) {
-    switch style.format {
-    case .simple: out.writeLine("\(response.count)")
-    case .json, .fields, .protobuf, .table: try render(response, into: &out)
-    }
-  }
-
   func render(_ response: PutResponse, into out: inout ByteBuffer) throws(CommandFailure) {
     switch style.format {
     case .simple:
@@ -57,7 +49,7 @@ struct ResponsePrinter: Sendable {
     switch style.format {
     case .simple: try renderSimple(response, into: &out)
     case .json: out.writeLine(goJSON: response.goJSON)
-    case .fields: try renderFields(response, into: &out)
+    case .fields: renderFields(response, into: &out)
     case .protobuf: out.write(response.encoded)
     case .table: throw style.format.unsupported
     }
@@ -138,18 +130,6 @@ extension Event.EventType {
     switch self {
     case .put: "PUT"
     case .delete: "DELETE"
-    case .unrecognized(let number): "\(number)"
-    }
-  }
-}
-
-extension AlarmType {
-  /// The name that Go prints for this enum value.
-  var goText: String {
-    switch self {
-    case .none: "NONE"
-    case .nospace: "NOSPACE"
-    case .corrupt: "CORRUPT"
     case .unrecognized(let number): "\(number)"
     }
   }

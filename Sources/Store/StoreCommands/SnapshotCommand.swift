@@ -9,15 +9,13 @@ extension StoreCommand {
     "snapshot", "save", operands: "FILE",
     summary: "Save a snapshot (backup) of the store to a file."
   ) { (values, session) async throws(CommandFailure) in
-    guard values.operands.count == 1 else {
-      throw CommandFailure(.badArguments, "snapshot save expects one argument: the file to write")
-    }
-    let path = values.operands[0]
+    let path = try values.requireOneOperand("snapshot save expects one argument: the file to write")
     // Use the most up-to-date member, because a partitioned one would send stale data.
     let newest = try await session.fetchEndpointStatuses().max {
       $0.response.raftAppliedIndex < $1.response.raftAppliedIndex
     }
-    let client = try session.makeClient(of: newest?.endpoint ?? "")
+    let client = try session.makeClient(
+      session.configuration.withOnly(endpoint: newest?.endpoint ?? ""))
     try await PartialBackupFile(for: path).save(from: client.backup())
     session.console.write(Bytes("Snapshot saved at \(path)\n"))
   }
@@ -78,10 +76,6 @@ extension StoreBackup {
   }
 
   private func nextChunk() async throws(CommandFailure) -> Bytes? {
-    do {
-      return try await next()
-    } catch {
-      throw CommandFailure(error)
-    }
+    do { return try await next() } catch { throw CommandFailure(error) }
   }
 }

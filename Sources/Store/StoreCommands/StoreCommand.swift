@@ -127,7 +127,7 @@ public struct StoreCommand: Sendable {
   }
 }
 
-/// The context of one run of a subcommand.
+/// The console, client configuration and output format of a running subcommand.
 struct CommandSession: Sendable {
   let console: CommandConsole
   let configuration: ClientConfiguration
@@ -135,9 +135,7 @@ struct CommandSession: Sendable {
   /// The arguments after `--`.
   let program: [String]
 
-  init(
-    _ values: FlagValues, _ console: CommandConsole, program: [String]
-  ) throws(CommandFailure) {
+  init(_ values: FlagValues, _ console: CommandConsole, program: [String]) throws(CommandFailure) {
     self.console = console
     self.program = program
     var style = OutputStyle()
@@ -158,32 +156,27 @@ struct CommandSession: Sendable {
     try makeClient(configuration)
   }
 
-  func makeClient(of endpoint: String) throws(CommandFailure) -> StoreClient {
-    var single = configuration
-    single.endpoints = [endpoint]
-    return try makeClient(single)
-  }
-
   func makeClient(_ configuration: ClientConfiguration) throws(CommandFailure) -> StoreClient {
-    do {
-      return try console.connect(configuration)
-    } catch {
-      throw CommandFailure(error)
-    }
+    do { return try console.connect(configuration) } catch { throw CommandFailure(error) }
   }
 
   /// Runs `body` with a client, and converts a `StoreError` to a `CommandFailure`.
   func withClient<Response>(
-    failingWith code: CommandFailure.Code? = nil,
-    _ body: (StoreClient) async throws(StoreError) -> Response
+    failingWith code: CommandFailure.Code? = nil, _ body: (StoreClient) async throws -> Response
   ) async throws(CommandFailure) -> Response {
     let client = try makeClient()
     do {
       return try await body(client)
     } catch {
-      let failure = CommandFailure(error)
+      let failure = (error as? StoreError).map(CommandFailure.init) ?? .init(.error, "\(error)")
       throw code.map { CommandFailure($0, failure.message, hint: failure.hint) } ?? failure
     }
+  }
+
+  func show<Response>(
+    _ response: Response, using render: (Response, inout ByteBuffer) throws(CommandFailure) -> Void
+  ) throws(CommandFailure) {
+    try writeOutput { (out) throws(CommandFailure) in try render(response, &out) }
   }
 
   func writeOutput(
@@ -203,6 +196,11 @@ struct CommandSession: Sendable {
 extension FlagValues {
   func requireOperands(_ count: Int, _ message: String) throws(CommandFailure) {
     if operands.count != count { throw CommandFailure(.badArguments, message) }
+  }
+
+  func requireOneOperand(_ message: String) throws(CommandFailure) -> String {
+    try requireOperands(1, message)
+    return operands[0]
   }
 }
 

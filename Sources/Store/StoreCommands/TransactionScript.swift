@@ -70,29 +70,22 @@ extension Compare {
     guard let result = CompareResult(script: String(sign)) else {
       throw malformed(" (unknown operator \(sign))")
     }
+    func number(radix: Int = 10) throws(CommandFailure) -> Int64 {
+      guard let number = Int64(value.text, radix: radix) else {
+        throw CommandFailure(.invalidInput, "invalid txn compare request: \(line)")
+      }
+      return number
+    }
     self.init(result: result, key: key)
-    switch target {
-    case "ver", "version": setTarget(.version, .version(try parseInteger(value, 10, in: line)))
-    case "c", "create": setTarget(.create, .createRevision(try parseInteger(value, 10, in: line)))
-    case "m", "mod": setTarget(.mod, .modRevision(try parseInteger(value, 10, in: line)))
-    case "val", "value": setTarget(.value, .value(value))
-    case "lease": setTarget(.lease, .lease(try parseInteger(value, 16, in: line)))
-    default: throw malformed(" (unknown target \(target))")
-    }
-  }
-
-  private mutating func setTarget(_ target: CompareTarget, _ union: TargetUnion) {
-    self.target = target
-    targetUnion = union
-  }
-
-  private func parseInteger(_ text: Bytes, _ radix: Int, in line: String) throws(CommandFailure)
-    -> Int64
-  {
-    guard let number = Int64(text.text, radix: radix) else {
-      throw CommandFailure(.invalidInput, "invalid txn compare request: \(line)")
-    }
-    return number
+    (self.target, targetUnion) =
+      switch target {
+      case "ver", "version": (.version, .version(try number()))
+      case "c", "create": (.create, .createRevision(try number()))
+      case "m", "mod": (.mod, .modRevision(try number()))
+      case "val", "value": (.value, .value(value))
+      case "lease": (.lease, .lease(try number(radix: 16)))
+      default: throw malformed(" (unknown target \(target))")
+      }
   }
 }
 
@@ -120,24 +113,20 @@ extension RequestOp {
       do {
         return try flags.parse(arguments)
       } catch {
-        throw CommandFailure(
-          .invalidInput, "invalid txn request: \(line)", hint: error.description)
+        throw CommandFailure(.invalidInput, "invalid txn request: \(line)", hint: error.description)
       }
     }
     self.init()
     switch words[0] {
     case "get":
-      request = .range(
-        try KeyCommandArguments.parseGetOptions(parseArguments(KeyCommandArguments.getFlags))
-          .request)
+      let values = try parseArguments(KeyCommandArguments.getFlags)
+      request = .range(try KeyCommandArguments.parseGetOptions(values).request)
     case "put":
-      request = .put(
-        try KeyCommandArguments.makePutRequest(parseArguments(KeyCommandArguments.putFlags)) { () in
-          nil
-        })
+      let values = try parseArguments(KeyCommandArguments.putFlags)
+      request = .put(try KeyCommandArguments.makePutRequest(values) { nil })
     case "del":
-      request = .deleteRange(
-        try KeyCommandArguments.makeDeleteRequest(parseArguments(KeyCommandArguments.deleteFlags)))
+      let values = try parseArguments(KeyCommandArguments.deleteFlags)
+      request = .deleteRange(try KeyCommandArguments.makeDeleteRequest(values))
     default: throw CommandFailure(.invalidInput, "invalid txn request: \(line)")
     }
   }

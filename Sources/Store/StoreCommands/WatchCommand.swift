@@ -1,5 +1,6 @@
 import Base
 import EtcdAPI
+import JSON
 import StoreClient
 
 /// The parsed arguments of `watch`.
@@ -55,7 +56,7 @@ extension StoreCommand {
     "watch", operands: "[key or prefix] [range_end] [-- program arguments...]", takesProgram: true,
     summary: "Watch keys or prefixes and print each change.", flags: WatchArguments.declareFlags
   ) { (values, session) async throws(CommandFailure) in
-    if session.printer.style.format == .table { throw session.printer.style.format.unsupported }
+    try session.rejectTableFormat()
     let client = try session.makeClient()
     if values.boolean("interactive") {
       try await session.watchInteractively(client)
@@ -119,11 +120,9 @@ extension CommandSession {
     case .compacted(let oldest):
       console.writeError(Bytes("watch was canceled (\(error))\n"))
       if printer.style.format == .json {
-        try writeOutput { (out) throws(CommandFailure) in
-          out.writeLine(
-            goJSON: watchJSON(
-              header: ResponseHeader(), events: [], compactRevision: oldest, isCanceled: true))
-        }
+        let json = watchJSON(
+          header: ResponseHeader(), events: [], compactRevision: oldest, isCanceled: true)
+        console.write(Bytes(json.goEscapedText + "\n"))
       }
       throw CommandFailure(
         .interrupted, "watch is canceled by the server",
@@ -140,7 +139,8 @@ extension CommandSession {
 
   /// Reads one request per line: `watch [flags] key [range_end] [-- program]` or `progress`.
   fileprivate func watchInteractively(_ client: StoreClient) async throws(CommandFailure) {
-    let failure = await withTaskGroup(of: CommandFailure?.self) { group in
+    throw await withTaskGroup(of: Void.self, returning: CommandFailure.self) { group in
+      defer { group.cancelAll() }
       var watches: [StoreWatch] = []
       for await line in console.lines() {
         do throws(CommandFailure) {
@@ -150,31 +150,20 @@ extension CommandSession {
             arguments.showsProgress = true
             let watch = client.watch(arguments.request)
             watches.append(watch)
-            group.addTask { await printEventsReturningFailure(of: watch, arguments) }
+            group.addTask { await printEventsOrError(of: watch, arguments) }
           case .progress: for watch in watches { watch.requestProgress() }
           case .invalid(let reason): console.writeError(Bytes("Invalid command\(reason)\n"))
           }
         } catch {
-          group.cancelAll()
-          return error as CommandFailure?
+          return error
         }
       }
-      group.cancelAll()
       return CommandFailure(.invalidInput, "Error reading watch request line: EOF")
     }
-    if let failure { throw failure }
   }
 
-  private func printEventsReturningFailure(of watch: StoreWatch, _ arguments: WatchArguments) async
-    -> CommandFailure?
-  {
-    do throws(CommandFailure) {
-      try await printEvents(watch, arguments)
-      return nil
-    } catch {
-      console.writeError(Bytes(error.text))
-      return error
-    }
+  private func printEventsOrError(of watch: StoreWatch, _ arguments: WatchArguments) async {
+    do { try await printEvents(watch, arguments) } catch { console.writeError(Bytes(error.text)) }
   }
 
   private enum InteractiveWatchCommand {
@@ -199,8 +188,7 @@ extension CommandSession {
       } catch {
         return .invalid(" \(line) (\(error))")
       }
-      let arguments = try WatchArguments(values, program: Array(words[dashes...].dropFirst()))
-      return .watch(arguments)
+      return .watch(try WatchArguments(values, program: Array(words[dashes...].dropFirst())))
     default: return .invalid(" \(line) (only support watch)")
     }
   }

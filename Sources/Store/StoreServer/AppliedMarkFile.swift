@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import StoreServerCore
 
-/// Stores a member's `AppliedEntryMark` so that it survives the process.
+/// Persists the ID of the last applied Raft entry (`AppliedEntryMark`) across restarts.
 ///
 /// While the process runs, the mark is in a tmpfs page, which lasts until the machine stops. The
 /// event loop writes it without waiting for a disk, and it survives a kill. A clean shutdown moves
@@ -12,7 +12,7 @@ import StoreServerCore
 final class AppliedMarkFile {
   private static let sharedMemoryDirectory = "/dev/shm"
 
-  /// The mark that the previous process left.
+  /// The last applied entry that the previous process recorded.
   let previous: AppliedEntryMark?
   private let directory: String
   private let logger: Logger
@@ -21,7 +21,7 @@ final class AppliedMarkFile {
   /// killed and restarted must wait for a leader.
   private lazy var page = openSharedMemoryPage()
   private var last: AppliedEntryMark?
-  /// The slot for the next mark. The other slot holds the latest one.
+  /// Which of the file's two slots to write next. The other one holds the latest value.
   private var slot = 0
 
   private var shutdownFile: String { directory + "/applied" }
@@ -46,16 +46,11 @@ final class AppliedMarkFile {
   /// another member, of a copy of the directory, or of an earlier member in it, which could cause
   /// uncommitted entries to be treated as committed.
   static func sharedMemoryPath(of directory: String) -> String? {
-    do {
-      let (directoryStatus, member) = (
-        try Files.status(directory), try Files.status(directory + "/member")
-      )
-      return
-        "\(sharedMemoryDirectory)/keelson-applied-\(directoryStatus.device)-\(directoryStatus.inode)-"
-        + "\(member.modifiedNanoseconds)"
-    } catch {
-      return nil
-    }
+    guard let status = try? Files.status(directory),
+      let member = try? Files.status(directory + "/member")
+    else { return nil }
+    return "\(sharedMemoryDirectory)/keelson-applied-\(status.device)-\(status.inode)-"
+      + "\(member.modifiedNanoseconds)"
   }
 
   private static func contents(of file: String) -> Bytes {
@@ -93,7 +88,7 @@ final class AppliedMarkFile {
     slot = 1 - slot
   }
 
-  /// Moves the mark to the data directory at a clean shutdown. No write may follow.
+  /// Saves the last applied entry in the data directory at a clean shutdown. No write may follow.
   func saveToDisk() throws(Errno) {
     guard let last else { return }
     try Files.replace(shutdownFile, with: last.encoded)

@@ -5,8 +5,8 @@ public import StoreServerCore
 
 /// Tracks the open calls of clients.
 ///
-/// It converts socket activity to events for the core, and records which calls can still receive a
-/// response.
+/// It converts socket activity to events for the `StoreMember`, and records which calls can still
+/// receive a response.
 public struct CallTable: Sendable {
   private struct Call {
     let method: RPCMethod
@@ -35,8 +35,8 @@ public struct CallTable: Sendable {
     precondition(replaced == nil, "a stream carries one call")
   }
 
-  /// Returns the core's event for a request message, or nil if the call has ended. Throws if a
-  /// unary call receives a second message.
+  /// Returns the `StoreMember`'s event for a request message, or nil if the call has ended. Throws
+  /// if a unary call receives a second message.
   public mutating func handleMessage(
     _ body: Bytes, on origin: RequestOrigin
   ) throws(EtcdStatus) -> ClientEvent? {
@@ -49,7 +49,7 @@ public struct CallTable: Sendable {
     return .request(origin, call.method, call.identity, body: body)
   }
 
-  /// Throws if a unary call has received no request.
+  /// Handles the end of a client's messages. Throws if a unary call has received no request.
   public func handleHalfClose(_ origin: RequestOrigin) throws(EtcdStatus) -> ClientEvent? {
     guard let call = calls[origin] else { return nil }
     if call.method.isStream { return .halfClosed(origin, call.method) }
@@ -57,17 +57,17 @@ public struct CallTable: Sendable {
     return nil
   }
 
-  /// Removes a call that the core did not end, because the client left or the server rejected it.
-  /// The core must then be sent `.closed`. Returns nil if the call had already ended.
+  /// Removes a call that the client cancelled or the server rejected. The `StoreMember` must then
+  /// be sent `.closed`. Returns nil if the call had already ended.
   public mutating func removeAbortedCall(_ origin: RequestOrigin) -> RPCMethod? {
     calls.removeValue(forKey: origin)?.method
   }
 
-  // MARK: - Core events
+  // MARK: - Member events
 
   public func method(of origin: RequestOrigin) -> RPCMethod? { calls[origin]?.method }
 
-  /// Removes a call that the core has ended. Returns nil if it had already ended.
+  /// Removes a call that the `StoreMember` has completed. Returns nil if it had already ended.
   public mutating func removeCompletedCall(_ origin: RequestOrigin) -> RPCMethod? {
     calls.removeValue(forKey: origin)?.method
   }

@@ -8,7 +8,7 @@ import Protobuf
 import StoreServerCore
 import Transport
 
-/// The path from a client to the core, which gRPC and the JSON gateway share.
+/// Passes gRPC and JSON gateway requests to the `StoreMember`.
 extension ClientPort {
   /// etcd's metadata that makes a call fail while the member has no leader.
   private static let hasLeader: Bytes = "hasleader"
@@ -56,7 +56,7 @@ extension ClientPort {
     for origin in calls.openStreams { rejectCall(origin, StallReason.ownDisk.status) }
   }
 
-  /// Passes a request message of an open call to the core.
+  /// Passes a request message of an open call to the `StoreMember`.
   func receive(_ message: Bytes, on origin: RequestOrigin) {
     do throws(EtcdStatus) {
       guard let event = try calls.handleMessage(message, on: origin) else { return }
@@ -85,10 +85,10 @@ extension ClientPort {
     }
   }
 
-  /// Notifies the core that a congested call is writable again.
+  /// Notifies the `StoreMember` that a congested call is writable again.
   func resumeCall(_ origin: RequestOrigin) {
     // Wait for the next loop iteration. Otherwise a fast reader of a watch that is catching up
-    // would make each step cause another one, and starve other clients.
+    // would keep the member producing events for it, and starve other clients.
     loop.submitLocally { [weak self] in
       guard let self, calls.method(of: origin) != nil else { return }
       owner?.handle(.writable(origin))

@@ -53,8 +53,6 @@ extension ClientPort {
       Add the host name to --host-whitelist, or connect with TLS.
 
       """
-    send(
-      PlainHTTPResponse(status: 421, contentType: PlainHTTPResponse.text, body: body), [:],
-      on: stream)
+    send(.plainText(421, body), [:], on: stream)
   }
 }

@@ -4,7 +4,7 @@ import HTTP
 import StoreServerCore
 import Transport
 
-/// The path from the core to a client, which gRPC and the JSON gateway share.
+/// Sends the `StoreMember`'s responses to gRPC and JSON gateway clients.
 extension ClientPort {
   func deliver(_ batch: ReplyBatch) {
     var batch = batch
@@ -52,11 +52,11 @@ extension ClientPort {
     }
   }
 
-  /// Writes to a call that stays open, and notifies the core if the client reads too slowly.
+  /// Writes to a call that stays open, and notifies the member if the client reads too slowly.
   private func writeToCall(to origin: RequestOrigin, grpc: (HTTPServer) -> Void, json: () -> Void) {
     guard calls.method(of: origin) != nil, let server else { return }
     // An HTTP/1.1 connection can become congested between writes, while its output is being
-    // encrypted. So the core is notified after every congested gateway write, not only when the
+    // encrypted. So the member is notified after every congested gateway write, not only when the
     // congestion starts.
     var isCoreInformed = false
     if isGatewayCall(origin) {

@@ -11,7 +11,7 @@ import Transport
 /// The listeners for clients and for metrics, and the state of their requests.
 ///
 ///     gRPC -----------+                                   +--> gRPC
-///                     +--> +Calls --> core --> +Responses-+
+///                     +-> +Calls -> member -> +Responses--+
 ///     JSON (+Gateway)-+                                   +--> JSON (+Gateway)
 ///
 /// `+Endpoints` serves the other HTTP paths, and `+Health` the health checks.
@@ -120,7 +120,8 @@ final class ClientPort: HTTPServerDelegate {
 
   // MARK: - gRPC
 
-  /// The tags of calls that the core does not serve. Other calls have their `Method` as the tag.
+  /// The tags of calls that the `StoreMember` does not serve. Other calls have their `RPCMethod` as
+  /// the tag.
   private enum CallTag {
     static let healthCheck = UInt32.max
     static let healthWatch = UInt32.max - 1

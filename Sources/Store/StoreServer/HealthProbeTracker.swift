@@ -2,12 +2,13 @@ import Base
 import EtcdAPI
 import HTTP
 import KVStore
+import Protobuf
 import StoreServerCore
 import Transport
 
 /// Tracks the health probes that are waiting for their reads.
 ///
-/// The reads are sent to the core like a client's, with a reserved connection ID.
+/// The reads are sent to the `StoreMember` like a client's, with a reserved connection ID.
 struct HealthProbeTracker {
   enum Requester {
     /// An HTTP request, the CORS headers of its response, and "livez" or "readyz" for the metrics.
@@ -48,10 +49,9 @@ struct HealthProbeTracker {
     let requests = requiredReads.map { read in
       let stream = allocateID()
       reads[stream] = (number, read)
-      var buffer = ByteBuffer()
-      RangeRequest(key: "health", limit: 1, serializable: read == .serializable, keysOnly: true)
-        .encode(into: &buffer)
-      return (RequestOrigin(connection: Self.connection, stream: stream), buffer.take())
+      let range = RangeRequest(
+        key: "health", limit: 1, serializable: read == .serializable, keysOnly: true)
+      return (RequestOrigin(connection: Self.connection, stream: stream), range.encoded)
     }
     return (number, requests)
   }

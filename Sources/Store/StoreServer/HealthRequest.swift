@@ -108,6 +108,10 @@ public struct PlainHTTPResponse: Equatable, Sendable {
 
   static let text = "text/plain; charset=utf-8"
   static let json = "application/json"
+
+  static func plainText(_ status: UInt16, _ body: String) -> Self {
+    Self(status: status, contentType: text, body: body)
+  }
 }
 
 extension HealthRequest {
@@ -118,10 +122,7 @@ extension HealthRequest {
     case .health(let serializable, let excludedAlarms):
       let reason = Self.failureReason(inputs, serializable: serializable, excluding: excludedAlarms)
       let body = "{\"health\":\"\(reason == nil)\",\"reason\":\"\(reason ?? "")\"}"
-      guard reason != nil else {
-        return PlainHTTPResponse(status: 200, contentType: PlainHTTPResponse.text, body: body)
-      }
-      return PlainHTTPResponse(status: 503, contentType: PlainHTTPResponse.text, body: body + "\n")
+      return reason == nil ? .plainText(200, body) : .plainText(503, body + "\n")
     case .checks(let checks, let verbose):
       var lines = ""
       var isHealthy = true
@@ -133,12 +134,8 @@ extension HealthRequest {
           lines += "[+]\(check.rawValue) ok\n"
         }
       }
-      guard isHealthy else {
-        return PlainHTTPResponse(
-          status: 503, contentType: PlainHTTPResponse.text, body: lines + "\n")
-      }
-      return PlainHTTPResponse(
-        status: 200, contentType: PlainHTTPResponse.text, body: (verbose ? lines : "") + "ok\n")
+      guard isHealthy else { return .plainText(503, lines + "\n") }
+      return .plainText(200, (verbose ? lines : "") + "ok\n")
     }
   }
 

@@ -4,7 +4,7 @@ public import StoreServerCore
 
 /// How the server handles a gRPC path.
 public enum MethodRoute: Hashable, Sendable {
-  /// The core serves the method.
+  /// The `StoreMember` serves the method.
   case core(RPCMethod)
   /// grpc.health.v1.Health, which the server handles itself.
   case healthCheck, healthWatch
@@ -24,8 +24,7 @@ public struct MethodTable: Sendable {
       while calls.count <= path.count { calls.append([]) }
       calls[path.count].append((path, call))
     }
-    services = Set(
-      MethodPath.allCases.compactMap { $0.rawValue.split(byte: "/").first })
+    services = Set(MethodPath.allCases.compactMap { $0.rawValue.split(byte: "/").first })
   }
 
   public subscript(path: Bytes) -> MethodRoute {

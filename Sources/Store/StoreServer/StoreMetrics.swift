@@ -10,10 +10,11 @@ import Transport
 
 /// A member's metrics, with etcd's names for those that apply to this store.
 ///
-/// The core's counters are copied before each rendering. The server's are updated directly.
+/// The `StoreMember`'s counters are copied before each rendering. The server's are updated
+/// directly.
 final class StoreMetrics: Sendable {
   let registry: MetricsRegistry
-  private let stats: SynchronizedStats
+  private let stats: Guarded<MemberStats>
   /// The started calls, indexed by `RPCMethod.rawValue`.
   private let startedCalls: [Counter]
   private let clientRequests: [(version: Bytes, unary: Counter, stream: Counter)]
@@ -50,17 +51,8 @@ final class StoreMetrics: Sendable {
   /// The values of the label `client_api_version`. They are fixed, so no client can add series.
   private static let clientVersions = ["unknown", "3.4", "3.5", "3.6", "3.7"]
 
-  private final class SynchronizedStats: Sendable {
-    private let stats: Mutex<MemberStats>
-
-    init(_ stats: MemberStats) { self.stats = Mutex(stats) }
-
-    func set(_ new: MemberStats) { stats.withLock { $0 = new } }
-    func get() -> MemberStats { stats.withLock { $0 } }
-  }
-
   init(member: NodeID, version: String, stats initial: MemberStats, log: AsyncLogWriter) {
-    stats = SynchronizedStats(initial)
+    stats = Guarded(initial)
     let registry = MetricsRegistry()
     self.registry = registry
     startedCalls = Self.perMethodCounters(
@@ -147,7 +139,7 @@ final class StoreMetrics: Sendable {
   }
 
   func render(_ current: MemberStats) -> String {
-    stats.set(current)
+    stats.withLock { $0 = current }
     alarms.setElements(
       current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
     return registry.render()
@@ -229,9 +221,7 @@ final class StoreMetrics: Sendable {
   /// Returns a counter for each method, indexed by `RPCMethod.rawValue`.
   private static func perMethodCounters(
     _ name: String, _ help: String, in registry: MetricsRegistry
-  )
-    -> [Counter]
-  {
+  ) -> [Counter] {
     RPCMethod.allCases.map { method in
       let (service, call) = MethodTable.names(of: method)
       return registry.counter(
@@ -248,62 +238,52 @@ final class StoreMetrics: Sendable {
   }
 
   private func registerGauge(
-    _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
+    _ name: String, _ help: String,
+    _ value: @escaping @Sendable (MemberStats) -> some BinaryInteger & Sendable
   ) {
-    let stats = stats
-    registry.addComputedGauge(name, help: help) { value(stats.get()) }
+    registry.addComputedGauge(name, help: help) { [stats] in Double(value(stats.withLock { $0 })) }
   }
 
   private func registerCounter(
-    _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
+    _ name: String, _ help: String,
+    _ value: @escaping @Sendable (MemberStats) -> some BinaryInteger & Sendable
   ) {
-    let stats = stats
-    registry.addComputedCounter(name, help: help) { value(stats.get()) }
+    registry.addComputedCounter(name, help: help) { [stats] in Double(value(stats.withLock { $0 }))
+    }
   }
 
   private func registerServerMetrics() {
     registerGauge(
       "etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not."
-    ) {
-      $0.leader == nil ? 0 : 1
-    }
+    ) { $0.leader == nil ? 0 : 1 }
     registerGauge(
       "etcd_server_is_leader", "Whether or not this member is a leader. 1 if is, 0 otherwise."
     ) { $0.role == .leader ? 1 : 0 }
     registerGauge(
       "etcd_server_is_learner", "Whether or not this member is a learner. 1 if is, 0 otherwise."
     ) { $0.isLearner ? 1 : 0 }
-    registerCounter("etcd_server_leader_changes_seen_total", "The number of leader changes seen.") {
-      Double($0.counters.leaderChanges)
-    }
-    registerGauge(
-      "etcd_server_proposals_committed_total",
-      "The total number of consensus proposals committed."
-    ) { Double($0.counters.proposalsApplied) }
-    registerGauge(
-      "etcd_server_proposals_applied_total", "The total number of consensus proposals applied."
-    ) { Double($0.counters.proposalsApplied) }
-    registerGauge(
-      "etcd_server_proposals_pending", "The current number of pending proposals to commit."
-    ) {
-      Double($0.proposalsPending)
-    }
     registerCounter(
-      "etcd_server_proposals_failed_total", "The total number of failed proposals seen."
-    ) {
-      Double($0.counters.proposalsFailed)
-    }
+      "etcd_server_leader_changes_seen_total", "The number of leader changes seen.",
+      \.counters.leaderChanges)
+    registerGauge(
+      "etcd_server_proposals_committed_total", "The total number of consensus proposals committed.",
+      \.counters.proposalsApplied)
+    registerGauge(
+      "etcd_server_proposals_applied_total", "The total number of consensus proposals applied.",
+      \.counters.proposalsApplied)
+    registerGauge(
+      "etcd_server_proposals_pending", "The current number of pending proposals to commit.",
+      \.proposalsPending)
     registerCounter(
-      "etcd_server_read_indexes_failed_total", "The total number of failed read indexes."
-    ) {
-      Double($0.counters.readsFailed)
-    }
+      "etcd_server_proposals_failed_total", "The total number of failed proposals seen.",
+      \.counters.proposalsFailed)
+    registerCounter(
+      "etcd_server_read_indexes_failed_total", "The total number of failed read indexes.",
+      \.counters.readsFailed)
     registerCounter(
       "etcd_server_slow_read_indexes_total",
       "Raft ReadIndex requests (for linearizable reads) that were retried or timed out."
-    ) {
-      Double($0.counters.readsRetried + $0.counters.readsFailed)
-    }
+    ) { $0.counters.readsRetried + $0.counters.readsFailed }
     registerGauge(
       "etcd_server_snapshot_apply_in_progress_total",
       "1 while this member receives a Raft snapshot."
@@ -311,81 +291,60 @@ final class StoreMetrics: Sendable {
     registerGauge("keelson_store_stalled", "1 while a disk write or a commit is overdue.") {
       $0.stall == nil ? 0 : 1
     }
-    registerGauge("os_fd_used", "Open file descriptors.") { _ in
+    registry.addComputedGauge("os_fd_used", help: "Open file descriptors.") {
       (try? Double(Files.list("/proc/self/fd").count)) ?? .nan
     }
-    registerGauge("os_fd_limit", "The limit of open file descriptors.") { _ in
+    registry.addComputedGauge("os_fd_limit", help: "The limit of open file descriptors.") {
       (try? Double(Machine.openFilesLimit().soft)) ?? .nan
     }
-    registerGauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.")
-    {
-      Double($0.quotaBytes)
-    }
+    registerGauge(
+      "etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.",
+      \.quotaBytes)
   }
 
   private func registerStoreMetrics() {
     registerGauge(
-      "etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes."
-    ) {
-      Double($0.sizeBytes)
-    }
+      "etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes.",
+      \.sizeBytes)
     registerGauge(
       "etcd_mvcc_db_total_size_in_use_in_bytes",
-      "Total size of the underlying database logically in use in bytes."
-    ) { Double($0.sizeBytes) }
-    registerCounter("etcd_mvcc_range_total", "Total number of ranges seen by this member.") {
-      Double($0.counters.ranges)
-    }
-    registerGauge("etcd_debugging_mvcc_keys_total", "Total number of keys.") { Double($0.keys) }
-    registerGauge("etcd_debugging_mvcc_current_revision", "The current revision of store.") {
-      Double($0.revision)
-    }
+      "Total size of the underlying database logically in use in bytes.", \.sizeBytes)
+    registerCounter(
+      "etcd_mvcc_range_total", "Total number of ranges seen by this member.", \.counters.ranges)
+    registerGauge("etcd_debugging_mvcc_keys_total", "Total number of keys.", \.keys)
     registerGauge(
-      "etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store."
-    ) {
-      Double($0.compactRevision)
-    }
-    registerGauge("etcd_debugging_mvcc_watch_stream_total", "Total number of watch streams.") {
-      Double($0.watchStreams)
-    }
-    registerGauge("etcd_debugging_mvcc_watcher_total", "Total number of watchers.") {
-      Double($0.watchers)
-    }
-    registerGauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that have fallen behind.") {
-      Double($0.slowWatchers)
-    }
+      "etcd_debugging_mvcc_current_revision", "The current revision of store.", \.revision)
+    registerGauge(
+      "etcd_debugging_mvcc_compact_revision", "The revision of the last compaction in store.",
+      \.compactRevision)
+    registerGauge(
+      "etcd_debugging_mvcc_watch_stream_total", "Total number of watch streams.", \.watchStreams)
+    registerGauge("etcd_debugging_mvcc_watcher_total", "Total number of watchers.", \.watchers)
+    registerGauge(
+      "etcd_debugging_mvcc_slow_watcher_total", "Watchers that have fallen behind.", \.slowWatchers)
   }
 
   private func registerOperationCounters() {
-    registerCounter("etcd_mvcc_put_total", "Total number of put requests applied.") {
-      Double($0.operations.puts)
-    }
-    registerCounter("etcd_mvcc_delete_total", "Total number of delete requests applied.") {
-      Double($0.operations.deletes)
-    }
+    registerCounter(
+      "etcd_mvcc_put_total", "Total number of put requests applied.", \.operations.puts)
+    registerCounter(
+      "etcd_mvcc_delete_total", "Total number of delete requests applied.", \.operations.deletes)
     registerCounter("etcd_mvcc_txn_total", "Transactions executed.") {
-      Double($0.operations.transactions + $0.counters.readOnlyTransactions)
+      $0.operations.transactions + $0.counters.readOnlyTransactions
     }
-    registerCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.") {
-      Double($0.counters.watchEvents)
-    }
+    registerCounter(
+      "etcd_debugging_mvcc_events_total", "Events sent to watchers.", \.counters.watchEvents)
     registerGauge(
       "etcd_debugging_auth_revision",
-      "The current revision of the authentication data (users and roles)."
-    ) {
-      Double($0.authRevision)
-    }
-    registerCounter("etcd_debugging_lease_granted_total", "Leases granted.") {
-      Double($0.operations.leasesGranted)
-    }
-    registerCounter("etcd_debugging_lease_renewed_total", "Lease renewals.") {
-      Double($0.operations.leasesRenewed)
-    }
-    registerCounter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.") {
-      Double($0.operations.leasesRevoked)
-    }
-    registerCounter("etcd_debugging_server_lease_expired_total", "Leases expired.") {
-      Double($0.operations.leasesExpired)
-    }
+      "The current revision of the authentication data (users and roles).", \.authRevision)
+    registerCounter(
+      "etcd_debugging_lease_granted_total", "Leases granted.", \.operations.leasesGranted)
+    registerCounter(
+      "etcd_debugging_lease_renewed_total", "Lease renewals.", \.operations.leasesRenewed)
+    registerCounter(
+      "etcd_debugging_lease_revoked_total", "Leases revoked or expired.", \.operations.leasesRevoked
+    )
+    registerCounter(
+      "etcd_debugging_server_lease_expired_total", "Leases expired.", \.operations.leasesExpired)
   }
 }

@@ -10,8 +10,8 @@ import Transport
 
 /// Runs a `StoreMember` in a process, and performs its network and disk I/O.
 ///
-/// Each iteration of the event loop collects the events, steps the member once for all of them, and
-/// performs its effects in order:
+/// Each iteration of the event loop collects the events, calls `StoreMember.step` once for all of
+/// them, and performs its effects in order:
 ///
 ///     clients, peers, ticks, disk --> host --end of iteration--> member
 ///     disk thread, peers, one write per client connection <--effects---+
@@ -35,7 +35,8 @@ final class StoreServer: PeerTransportDelegate {
   private var hasFoundDamageAtExit = false
   private var notification = SystemdNotifier()
   private var lastTick: Instant?
-  /// The member's counts of applied commands and served ranges after the previous step.
+  /// The member's counts of applied commands and served ranges after the previous
+  /// `StoreMember.step`.
   private var appliedCommandCount: UInt64 = 0
   private var servedRangeCount: UInt64 = 0
 
@@ -164,8 +165,8 @@ final class StoreServer: PeerTransportDelegate {
     guard commands + ranges > 0 else { return }
     appliedCommandCount += commands
     servedRangeCount += ranges
-    // Record the step's average, because reading the clock for each request would cost as much as
-    // serving a small request.
+    // Record the average duration of the requests, because reading the clock for each request would
+    // cost as much as serving a small request.
     let average = Double(duration.nanoseconds) / 1e9 / Double(commands + ranges)
     if commands > 0 { metrics.applySeconds.observe(average, times: commands) }
     if ranges > 0 { metrics.rangeSeconds.observe(average, times: ranges) }
@@ -432,7 +433,7 @@ final class StoreServer: PeerTransportDelegate {
     clients?.drain()
     if stats.role == .leader, peers?.connectedCount != 0 { host.enqueue(.transferLeadership) }
     let since = loop.now
-    // Check at the end of every iteration, after the member's step. Ticks ensure regular
+    // Check at the end of every iteration, after `StoreMember.step`. Ticks ensure regular
     // iterations.
     loop.onEveryIterationEnd { [self] in loop.atIterationEnd { [self] in finishIfDrained(since) } }
   }

@@ -15,7 +15,7 @@ public struct RequestOrigin: Hashable, IntegerKey, Sendable {
   @inlinable public var word: UInt64 { connection << 32 ^ UInt64(stream) }
 }
 
-/// The calls that the core serves.
+/// The gRPC methods that a `StoreMember` serves.
 public enum RPCMethod: UInt8, Sendable, CaseIterable {
   case range, put, deleteRange, transaction, compact
   case watch

@@ -18,11 +18,7 @@ public struct MemberConfiguration: Sendable {
       self.peerURLs = peerURLs
     }
 
-    fileprivate var entry: Member {
-      var member = Member()
-      (member.id, member.name, member.peerURLs) = (id.value, name, peerURLs)
-      return member
-    }
+    fileprivate var entry: Member { Member(id: id.value, name: name, peerURLs: peerURLs) }
   }
 
   public var id: NodeID
@@ -98,14 +94,14 @@ public struct MemberConfiguration: Sendable {
   /// timeouts.
   public var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
 
-  /// The election timeout. It is computed from attoseconds, because every step needs it and
-  /// `Duration`'s `*` operator runs slow generic code.
+  /// The election timeout. It is computed from attoseconds, because every `StoreMember.step` needs
+  /// it and `Duration`'s `*` operator runs slow generic code.
   var electionTimeout: Duration {
     Duration(attoseconds: heartbeat.attoseconds * Int128(electionTicks))
   }
 }
 
-/// The limits of a member's queues, and of the work that it does in one step.
+/// The limits of a member's queues, and of its work in one call of `StoreMember.step`.
 public struct MemberLimits: Equatable, Sendable {
   /// `--quota-backend-bytes`.
   public var quotaBytes: UInt64 = Limits.quotaBackendBytes
@@ -120,9 +116,9 @@ public struct MemberLimits: Equatable, Sendable {
   public var queuedWriteBytesMax = 64 << 20
   /// The maximum size of the commands in one log entry. A single larger command is still proposed.
   public var batchBytesMax = 1 << 20
-  /// The payload bytes applied in one step (about 2 ms), but at least one entry.
+  /// The payload bytes applied in one `StoreMember.step` (about 2 ms), but at least one entry.
   public var appliedBytesPerStep = 256 << 10
-  /// The number of keys that a DeleteRange deletes in one step (about 2 ms).
+  /// The number of keys that a DeleteRange deletes in one `StoreMember.step` (about 2 ms).
   public var deletedKeysPerStep = 4096
   /// The log growth that triggers a checkpoint. These entries stay in memory, and a restart replays
   /// them.
@@ -132,11 +128,11 @@ public struct MemberLimits: Equatable, Sendable {
   /// The size of a snapshot chunk, and the number of chunks in flight.
   public var snapshotChunkBytes = 512 << 10
   public var snapshotChunksInFlight = 4
-  /// The bytes of read responses and of watch responses that one step writes. Each may be exceeded
-  /// by one message.
+  /// The bytes of read responses and of watch responses that one `StoreMember.step` writes. Each
+  /// may be exceeded by one message.
   public var readBytesPerStep = 1 << 20
   public var watchBytesPerStep = 1 << 20
-  /// The bytes of history that a compaction processes in one step.
+  /// The bytes of history that a compaction processes in one `StoreMember.step`.
   public var compactionBytesPerStep = 1 << 20
   /// The automatic compaction policy. If members differ, the leader's applies.
   public var autoCompaction = AutoCompactionPolicy.off

@@ -36,13 +36,13 @@ public enum MemberEffect: Sendable {
   case disk([DiskOperation], DiskToken)
   /// Send one frame. Its chunks may share storage with other frames and with the log.
   case send([Bytes], to: NodeID)
-  /// Immediately store the mark so that it survives the process, because the effects that follow
-  /// expose the recorded state to clients.
+  /// Immediately store the ID of the last applied entry so that it survives the process, because
+  /// the effects that follow expose the recorded state to clients.
   case mark(AppliedEntryMark)
   case reply(ReplyBatch)
-  /// Run this job on another thread.
+  /// Hash or verify a password on another thread.
   case password(PasswordJob)
-  /// Connect to these peers from now on. First persist their member list for the next start.
+  /// Persist the member list for the next start, then connect to these peers.
   case peers(PeerSet)
   /// Deliver `.resume` at this time, or soon after.
   case wake(at: Instant)
@@ -52,6 +52,7 @@ public enum MemberEffect: Sendable {
   case stop(StopReason)
 }
 
+/// An event of a `StoreMember` that the server logs or counts in a metric.
 public enum MemberReport: Equatable, Sendable {
   case roleChanged(RoleChange)
   /// This member is the leader, and has proposed an automatic compaction.
@@ -65,7 +66,7 @@ public enum MemberReport: Equatable, Sendable {
   /// free the copy in memory.
   case segmentReceived(SegmentID, FilePath)
   case snapshotInstalled(LogIndex)
-  /// A stall has started, or the stall has ended if the value is nil.
+  /// Disk writes or commits have become overdue, or are no longer overdue if the value is nil.
   case stallChanged(StallReason?)
   case authChanged(AuthAuditEntry)
   case roundTrip(to: NodeID, Duration)
@@ -76,8 +77,7 @@ public enum MemberReport: Equatable, Sendable {
 }
 
 public enum StopReason: Equatable, Sendable {
-  /// A write or sync failed. It is no longer known what is durable (fsyncgate), so the log is
-  /// unusable.
+  /// A write or sync failed. The kernel may have dropped the unsynced data, so the log is unusable.
   case disk(DiskError)
   case removed
   /// The cluster knows this member, but its log is empty, so its data directory was lost. It must

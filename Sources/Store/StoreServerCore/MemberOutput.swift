@@ -2,19 +2,19 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// The effects and responses that a member's parts produce during a step, in order.
+/// The effects and responses of one call of `StoreMember.step`, in order.
 struct MemberOutput {
-  /// The responses, which are emitted together at the end of the step.
+  /// The responses, which are emitted together at the end of `StoreMember.step`.
   var reply = ReplyBatch()
   private(set) var isStopped = false
   private var effects: [MemberEffect] = []
-  /// The number of effects that the caller's array had before this step.
+  /// The number of effects that the caller's array had before `beginStep`.
   private var firstEffect = 0
   private var diskQueue = DiskQueue()
 
   var oldestSubmission: DiskToken? { diskQueue.oldest }
 
-  /// Takes the caller's array until `endStep`, so that a step allocates none.
+  /// Appends effects directly to the caller's array until `endStep`, to avoid an allocation.
   mutating func beginStep(with effects: inout [MemberEffect]) {
     swap(&effects, &self.effects)
     firstEffect = self.effects.count
@@ -22,7 +22,7 @@ struct MemberOutput {
 
   mutating func endStep(into effects: inout [MemberEffect]) { swap(&effects, &self.effects) }
 
-  /// Discards the effects of this step, as a crash before the step would.
+  /// Discards the effects since `beginStep`, as a crash at that point would, and stops the member.
   mutating func discardStep(stoppingFor reason: StopReason) {
     effects.removeSubrange(firstEffect...)
     isStopped = true

@@ -15,7 +15,7 @@ struct OpenBackups {
   /// The maximum number of open backups. Each retains history that a compaction would free.
   private static let countMax = 4
   fileprivate static let readTimeout = Duration.seconds(30)
-  /// The bytes of state that one step processes, and the maximum size of one message.
+  /// The bytes of state that one call of `advance` processes, and the maximum size of one message.
   private static let sliceBytes = 512 << 10
 
   private var backups: [Backup] = []

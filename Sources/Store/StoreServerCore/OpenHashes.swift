@@ -2,7 +2,8 @@ import Base
 import EtcdAPI
 import KVStore
 
-/// The hashes that clients are waiting for. They are computed sequentially, one slice per step.
+/// The pending Hash and HashKV calls. They are computed in order, a part in each
+/// `StoreMember.step`.
 struct OpenHashes {
   private var hashes = Deque<(origin: RequestOrigin, reading: IncrementalHash)>()
 

@@ -3,8 +3,8 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// The range requests that take more than one step. They continue at the revision at which they
-/// started. A large response is written in parts, as fast as its client reads it.
+/// The range requests that take more than one `StoreMember.step`. They continue at the revision at
+/// which they started. A large response is written in parts, as fast as its client reads it.
 struct RangeReadsInProgress {
   typealias Query = (read: WaitingRead, request: RangeRequest)
 
@@ -24,12 +24,11 @@ struct RangeReadsInProgress {
     var count: Int { open.count + waiting.count }
   }
 
-  /// The maximum number of open ranges per lane. Each delays compaction.
+  /// The maximum number of open ranges per size class. Each delays compaction.
   private static let openMax = 4
-  /// The maximum number of keys to read for a range in the first lane. Longer ranges use the
-  /// second.
+  /// The maximum number of keys to read for a range in the size class for short ranges.
   private static let shortKeysMax = 2048
-  /// The number of keys read in one slice of a range, and in one step of the member.
+  /// The number of keys read in one slice of a range, and in one `StoreMember.step`.
   private static let keysPerSlice = 256
   private static let keysPerMemberStep = 8192
   /// The slices that are read when a range starts, enough for a list page of 500 keys.
@@ -37,8 +36,8 @@ struct RangeReadsInProgress {
   private static let partsPerStep = 4
 
   private let bytesPerStep: Int
-  private var lanes = [SizeClassQueue(), SizeClassQueue()]
-  /// The number of keys read in the current phase of the step.
+  private var queues = [SizeClassQueue(), SizeClassQueue()]
+  /// The number of keys read since the key budget was last reset.
   private var keysRead = 0
   /// The large responses whose clients are reading, in round-robin order.
   private var sending = Deque<PendingResponse>()
@@ -47,27 +46,27 @@ struct RangeReadsInProgress {
 
   init(bytesPerStep: Int) { self.bytesPerStep = bytesPerStep }
 
-  var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
+  var count: Int { queues[0].count + queues[1].count + sending.count + congested.count }
   var hasWork: Bool { count > congested.count }
   var hasKeyBudget: Bool { keysRead < Self.keysPerMemberStep }
 
   mutating func resetKeyBudget() { keysRead = 0 }
 
-  /// Starts a range, or queues it if its lane is full.
+  /// Starts a range, or queues it if its size class is at the limit of open ranges.
   mutating func add(
     _ query: Query, reading keySpace: inout KeySpace, header: ResponseHeader,
     into output: inout MemberOutput
   ) {
-    let lane = keySpace.estimatedKeysToScan(for: query.request) <= Self.shortKeysMax ? 0 : 1
-    if lanes[lane].open.count < Self.openMax, lanes[lane].waiting.isEmpty {
-      start(query, in: lane, &keySpace, header, &output)
+    let queue = keySpace.estimatedKeysToScan(for: query.request) <= Self.shortKeysMax ? 0 : 1
+    if queues[queue].open.count < Self.openMax, queues[queue].waiting.isEmpty {
+      start(query, in: queue, &keySpace, header, &output)
     } else {
-      lanes[lane].waiting.append(query)
+      queues[queue].waiting.append(query)
     }
   }
 
   private mutating func start(
-    _ query: Query, in lane: Int, _ keySpace: inout KeySpace, _ header: ResponseHeader,
+    _ query: Query, in queue: Int, _ keySpace: inout KeySpace, _ header: ResponseHeader,
     _ output: inout MemberOutput
   ) {
     var reading: IncrementalRangeRead
@@ -82,30 +81,30 @@ struct RangeReadsInProgress {
     }
     keysRead += reading.scannedKeyCount
     guard !reading.isFinished else { return send(reading.response, for: query.read, &output) }
-    lanes[lane].open.append((query, reading))
+    queues[queue].open.append((query, reading))
   }
 
-  /// Continues reading the open ranges and sending large responses. Busy lanes share the step's
-  /// budget.
+  /// Continues reading the open ranges and sending large responses. The size classes that have work
+  /// share the budget of keys and bytes equally.
   mutating func advance(
     reading keySpace: inout KeySpace, header: ResponseHeader, into output: inout MemberOutput
   ) {
-    let busy = lanes.indices.filter { lanes[$0].count > 0 }
-    for lane in busy {
+    let busy = queues.indices.filter { queues[$0].count > 0 }
+    for queue in busy {
       keysRead = 0
       let firstByte = output.reply.buffer.count
       repeat {
-        if lanes[lane].open.count < Self.openMax, let next = lanes[lane].waiting.popFirst() {
-          start(next, in: lane, &keySpace, header, &output)
+        if queues[queue].open.count < Self.openMax, let next = queues[queue].waiting.popFirst() {
+          start(next, in: queue, &keySpace, header, &output)
           continue
         }
-        guard var open = lanes[lane].open.popFirst() else { break }
+        guard var open = queues[queue].open.popFirst() else { break }
         keySpace.continueRangeRead(&open.reading, keysMax: Self.keysPerSlice)
         keysRead += Self.keysPerSlice
         if open.reading.isFinished {
           send(open.reading.response, for: open.query.read, &output)
         } else {
-          lanes[lane].open.append(open)
+          queues[queue].open.append(open)
         }
       } while keysRead < Self.keysPerMemberStep / busy.count
         && output.reply.buffer.count - firstByte < bytesPerStep / busy.count
@@ -176,17 +175,17 @@ struct RangeReadsInProgress {
 
   mutating func abandon(_ origin: RequestOrigin, in keySpace: inout KeySpace) {
     _ = removeResponse(for: origin)
-    for lane in lanes.indices {
-      for _ in 0..<lanes[lane].waiting.count {
-        guard let next = lanes[lane].waiting.popFirst() else { break }
-        if next.read.origin != origin { lanes[lane].waiting.append(next) }
+    for queue in queues.indices {
+      for _ in 0..<queues[queue].waiting.count {
+        guard let next = queues[queue].waiting.popFirst() else { break }
+        if next.read.origin != origin { queues[queue].waiting.append(next) }
       }
-      for _ in 0..<lanes[lane].open.count {
-        guard let open = lanes[lane].open.popFirst() else { break }
+      for _ in 0..<queues[queue].open.count {
+        guard let open = queues[queue].open.popFirst() else { break }
         if open.query.read.origin == origin {
           keySpace.cancelRangeRead(open.reading)
         } else {
-          lanes[lane].open.append(open)
+          queues[queue].open.append(open)
         }
       }
     }
@@ -195,10 +194,10 @@ struct RangeReadsInProgress {
   /// Requeues the open ranges before a snapshot replaces the state, so that they restart on the new
   /// one.
   mutating func requeueAll(in keySpace: inout KeySpace) {
-    for lane in lanes.indices {
-      while let open = lanes[lane].open.popLast() {
+    for queue in queues.indices {
+      while let open = queues[queue].open.popLast() {
         keySpace.cancelRangeRead(open.reading)
-        lanes[lane].waiting.prepend(open.query)
+        queues[queue].waiting.prepend(open.query)
       }
     }
   }

@@ -155,18 +155,14 @@ enum PeerFrame: Equatable {
       guard body.isEmpty else { throw .malformed }
       self = kind == .bootstrapCheck ? .bootstrapCheck : .removed
     case .memberList:
-      do throws(ProtobufError) { self = .memberList(try MemberList(decoding: body)) } catch {
-        throw .malformed
-      }
+      do { self = .memberList(try MemberList(decoding: body)) } catch { throw .malformed }
     case .bootstrapCheckResponse:
       guard body.count == 1, body[0] <= 1 else { throw .malformed }
       self = .bootstrapCheckResponse(isKnown: body[0] == 1)
     case .watermarks, .ping, .pong, .damaged, .hashRequest, .hashResponse:
       self = try Self.decodeFixedSize(kind, body)
     case .fetch, .chunk, .snapshotExpired:
-      do throws(ByteReaderError) { self = try Self.decodeSnapshotFrame(kind, body) } catch {
-        throw .malformed
-      }
+      do { self = try Self.decodeSnapshotFrame(kind, body) } catch { throw .malformed }
     }
   }
 
@@ -177,17 +173,16 @@ enum PeerFrame: Equatable {
     var reader = ByteReader(body)
     let frame: PeerFrame
     do throws(ByteReaderError) {
-      if kind == .watermarks {
+      switch kind {
+      case .watermarks:
         let (sender, startup) = (try DiskWatermark(from: &reader), try DiskWatermark(from: &reader))
         frame = .watermarks(sender, startup: startup, receiver: try DiskWatermark(from: &reader))
-      } else if kind == .damaged {
-        frame = .damaged
-      } else if kind == .hashRequest {
-        frame = .hashRequest(try HashPoint(from: &reader))
-      } else if kind == .hashResponse {
+      case .damaged: frame = .damaged
+      case .hashRequest: frame = .hashRequest(try HashPoint(from: &reader))
+      case .hashResponse:
         frame = .hashResponse(
           try HashPoint(from: &reader), try reader.readInteger(littleEndian: UInt64.self))
-      } else {
+      default:
         let number = try reader.readInteger(littleEndian: UInt64.self)
         frame = kind == .ping ? .ping(number) : .pong(number)
       }
@@ -200,16 +195,9 @@ enum PeerFrame: Equatable {
 
   private static func decodeForward(_ body: Bytes) throws(PeerFrameError) -> PeerFrame {
     var reader = ByteReader(body)
-    let incarnation: UInt64
-    let number: UInt64
-    let term: Term
-    do throws(ByteReaderError) {
-      incarnation = try reader.readInteger(littleEndian: UInt64.self)
-      number = try reader.readVarint()
-      term = Term(try reader.readVarint())
-    } catch {
-      throw .malformed
-    }
+    guard let incarnation = try? reader.readInteger(littleEndian: UInt64.self),
+      let number = try? reader.readVarint(), let term = try? Term(reader.readVarint())
+    else { throw .malformed }
     do throws(KVFormatError) {
       let batch = try CommandBatch(decoding: body.dropFirst(reader.offset))
       return .forward(

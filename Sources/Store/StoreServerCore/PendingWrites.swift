@@ -16,7 +16,7 @@ struct PendingWrites {
     /// A write that exceeded the quota. A NOSPACE alarm is proposed instead, and the write fails
     /// once the alarm is active.
     indirect case overQuota(Client)
-    /// A step of a call to the Lock or Election service.
+    /// A write for a call to the Lock or Election service.
     case lock(RequestOrigin)
     /// An Authenticate call that waits for the store to have a token secret.
     indirect case authenticate(RequestOrigin, AuthenticateRequest)

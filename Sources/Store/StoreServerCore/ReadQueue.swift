@@ -31,7 +31,7 @@ struct WaitingRead {
     indirect case auth(AuthQuery)
     indirect case authenticate(AuthenticateRequest)
     indirect case password(PasswordJob)
-    /// A step of a call to the Lock or Election service.
+    /// A read for a call to the Lock or Election service.
     case lockQueue
 
     init(_ request: RangeRequest) {
@@ -40,11 +40,11 @@ struct WaitingRead {
   }
 }
 
-/// The queue of pending reads. The linearizable reads of one step are confirmed together by a
-/// quorum round that starts after they arrive. They are served once the applied index reaches the
-/// round's read index.
+/// The queue of pending reads. Linearizable reads that arrive at the same time are confirmed
+/// together by a quorum round that starts after they arrive. They are served once the applied index
+/// reaches the round's read index.
 struct ReadQueue {
-  private struct Round {
+  private struct ReadIndexRound {
     let context: ReadContext
     var reads: [WaitingRead]
     /// The read index, or nil until the round is confirmed.
@@ -62,7 +62,7 @@ struct ReadQueue {
   private(set) var addedCount: UInt64 = 0
   private var waiting: [WaitingRead] = []
   /// The rounds, in the order in which they started.
-  private var rounds = Deque<Round>()
+  private var rounds = Deque<ReadIndexRound>()
   private var nextContext: UInt64 = 0
   /// The serializable reads, which can be served immediately.
   private var ready = Deque<WaitingRead>()
@@ -86,7 +86,7 @@ struct ReadQueue {
     let context = ReadContext(nextContext)
     nextContext += 1
     let capacity = waiting.count
-    rounds.append(Round(context: context, reads: waiting, index: nil))
+    rounds.append(ReadIndexRound(context: context, reads: waiting, index: nil))
     waiting = []
     waiting.reserveCapacity(min(capacity, Self.reservedCapacityMax))
     return context

@@ -1,7 +1,8 @@
 public import Base
 public import EtcdAPI
 
-/// The responses of one step: messages as ranges of one buffer, and the final statuses of streams.
+/// The responses of one `StoreMember.step`: messages as ranges of one buffer, and the final
+/// statuses of streams.
 public struct ReplyBatch: Sendable {
   public enum Item: Sendable {
     /// A message of a stream, which stays open. `bytes` is a range of `buffer`.
@@ -14,17 +15,14 @@ public struct ReplyBatch: Sendable {
     case end(RequestOrigin, EtcdStatus)
   }
 
-  public var items: [Item]
-  public var buffer: ByteBuffer
+  public var items: [Item] = []
+  public var buffer = ByteBuffer()
 
-  public init() {
-    items = []
-    buffer = ByteBuffer()
-  }
+  public init() {}
 
   public var isEmpty: Bool { items.isEmpty }
 
-  /// An empty batch with the capacity of this one, because consecutive steps are usually similar.
+  /// An empty batch with the capacity of this one, because consecutive batches are usually similar.
   /// The capacity is limited, because an idle member retains it.
   var nextBatch: ReplyBatch {
     var next = ReplyBatch()

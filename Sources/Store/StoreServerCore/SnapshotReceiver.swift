@@ -15,7 +15,7 @@ struct SnapshotChunk {
 /// Receives a snapshot from a peer. It fetches the manifest, and then the segments that the member
 /// lacks, a few chunks at a time. Complete segments are kept if the transfer restarts.
 struct SnapshotReceiver {
-  private struct Transfer {
+  private struct Download {
     let offered: SnapshotMetadata
     let source: NodeID
     /// The manifest, or nil until it has been received.
@@ -45,7 +45,7 @@ struct SnapshotReceiver {
     }
   }
 
-  private enum Segment {
+  private enum SegmentContent {
     case bytes(Bytes)
     case mapped(any MappedFile)
   }
@@ -56,11 +56,11 @@ struct SnapshotReceiver {
   private static let writingMax = 8
 
   private let configuration: MemberConfiguration
-  private var transfer: Transfer?
+  private var transfer: Download?
   /// Whether the manifest has been submitted to the disk. The transfer cannot change any more.
   private(set) var isInstalling = false
   /// The complete segments of the snapshot, received or taken from the current state.
-  private var collected: [SegmentID: Segment] = [:]
+  private var collected: [SegmentID: SegmentContent] = [:]
   /// The segments whose files are being written, in order.
   private var writing = Deque<SegmentID>()
 
@@ -78,7 +78,7 @@ struct SnapshotReceiver {
     _ offered: SnapshotMetadata, from peer: NodeID, into output: inout MemberOutput
   ) {
     guard !isInstalling else { return }
-    transfer = Transfer(offered: offered, source: peer)
+    transfer = Download(offered: offered, source: peer)
     fetchNextSnapshotChunks(&output)
   }
 
@@ -162,12 +162,8 @@ struct SnapshotReceiver {
   static func decodeManifest(
     _ bytes: Bytes
   ) -> (manifest: CheckpointManifest, segments: [SegmentID])? {
-    do {
-      let manifest = try CheckpointManifest(decoding: bytes)
-      return (manifest, try KeySpaceRestorer.segments(of: manifest.state))
-    } catch {
-      return nil
-    }
+    guard let manifest = try? CheckpointManifest(decoding: bytes) else { return nil }
+    return try? (manifest, KeySpaceRestorer.segments(of: manifest.state))
   }
 
   mutating func segmentWritten(into output: inout MemberOutput) {

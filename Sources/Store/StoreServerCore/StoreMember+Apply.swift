@@ -5,14 +5,14 @@ import Protobuf
 import Raft
 
 extension StoreMember {
-  /// Applies committed entries in order, up to the limit for one step.
+  /// Applies committed entries in order, up to `MemberLimits.appliedBytesPerStep`.
   mutating func applyCommitted() {
-    // A step that continues a long deletion applies nothing else, so that waiting reads can be
+    // Apply nothing else together with the rest of a long deletion, so that waiting reads can be
     // served as soon as the deletion ends.
     guard !keySpace.isApplying else { return apply(batch: nil) }
     var bytes = 0
     while applied.index < raft.commitIndex, bytes < configuration.limits.appliedBytesPerStep {
-      // Fetch only a few entries at a time, because most steps have just one.
+      // Fetch only a few entries at a time, because there is usually just one.
       let last = min(raft.commitIndex.value, applied.index.value + 16)
       for entry in raft.entries(from: applied.index.next, through: LogIndex(last)) {
         apply(entry)
@@ -37,8 +37,7 @@ extension StoreMember {
     case .empty: break
     case .configuration:
       guard let configuration = ClusterConfiguration(decoding: entry.payload) else {
-        output.stop(.undecodable(entry.index))
-        return
+        return output.stop(.undecodable(entry.index))
       }
       membership.configuration = configuration
       membership.isChanged = true
@@ -136,9 +135,7 @@ extension StoreMember {
     proposeInitialCertificateRoles()
     proposeAutoCompaction()
     guard raft.role == .leader, let milliseconds = clusterClock?.milliseconds(at: leaseClock.now)
-    else {
-      return
-    }
+    else { return }
     updateNoSpaceAlarm()
     // Leases expire only when a batch is applied, so propose an empty batch to advance the cluster
     // time when a lease is due.
@@ -181,9 +178,7 @@ extension StoreMember {
     systemProposals.ticksWithoutRoles += 1
     guard
       raft.role == .leader || systemProposals.ticksWithoutRoles > 3 * configuration.electionTicks
-    else {
-      return
-    }
+    else { return }
     proposeSystemWrite(
       .roles, .certificateRoles, document, as: keySpace.isAuthEnabled ? .store : nil)
   }

@@ -2,10 +2,11 @@ import Base
 import EtcdAPI
 import KVStore
 
-/// Releases the space of compacted history, one slice per step.
+/// Releases the space of compacted history, a limited amount in each `step`.
 extension StoreMember {
-  /// The log format that introduced segments with holes (see `LogSegment`). A member that supports
-  /// only older formats cannot read a snapshot that contains them.
+  /// The log format that introduced segments that still contain compacted records (see
+  /// `LogSegment`). A member that supports only older formats cannot read a snapshot that contains
+  /// them.
   private static let formatWithHoles: UInt64 = 3
 
   /// Whether compaction can continue. It pauses while a peer fetches the segments that it would

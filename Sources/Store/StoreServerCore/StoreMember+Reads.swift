@@ -1,5 +1,5 @@
 import Base
-public import EtcdAPI
+import EtcdAPI
 import KVStore
 import Protobuf
 import Raft
@@ -9,7 +9,7 @@ extension StoreMember {
     while raft.leader != nil, let context = reads.startRound() { stepRaft(.read(context)) }
   }
 
-  /// Serves the reads that are ready at the applied index, up to the limit for one step.
+  /// Serves the reads that are ready at the applied index, up to `MemberLimits.readBytesPerStep`.
   mutating func serveReads() {
     let start = output.reply.buffer.count
     ranges.resetKeyBudget()
@@ -21,18 +21,16 @@ extension StoreMember {
         keySpace.prefetch(reads.nextKeys(countMax: KeySpace.prefetchedKeysMax))
       }
       servedCount += 1
-      if case .key(let key) = read.query {
+      switch read.query {
+      case .key(let key):
         counters.rangesServed += 1
         serveRange(read, RangeRequest(key: key))
-      } else if case .range(let request) = read.query {
+      case .range(let request):
         counters.rangesServed += 1
         serveRange(read, request)
-      } else if case .rangeStream(let request) = read.query {
-        serveRange(read, request)
-      } else if case .lockQueue = read.query {
-        checkLockQueue(for: read.origin)
-      } else {
-        serveRead(read)
+      case .rangeStream(let request): serveRange(read, request)
+      case .lockQueue: checkLockQueue(for: read.origin)
+      default: serveRead(read)
       }
     }
     if ranges.hasWork { ranges.advance(reading: &keySpace, header: header, into: &output) }
@@ -163,17 +161,5 @@ extension DowngradeRequest {
       return .wrongDowngradeVersionFormat
     }
     return .invalidDowngradeVersion
-  }
-}
-
-extension AlarmType {
-  /// The name of the alarm in etcd's messages and metrics.
-  public var name: String {
-    switch self {
-    case .none: "NONE"
-    case .nospace: "NOSPACE"
-    case .corrupt: "CORRUPT"
-    case .unrecognized(let number): String(number)
-    }
   }
 }

@@ -42,20 +42,13 @@ extension StoreMember {
     let allowance = method == .importApply ? 1 << 10 : 0
     guard body.count <= configuration.limits.requestBytesMax + allowance,
       body.count <= MemberLimits.legacyRequestBytesCeiling + allowance || peersAcceptLargeFrames
-    else {
-      rejectRequest(origin, method, .requestTooLarge)
-      return
-    }
+    else { return rejectRequest(origin, method, .requestTooLarge) }
     // Reject requests until the certificate roles are applied, because the store would otherwise
     // allow everything.
     guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {
-      rejectRequest(origin, method, .noLeader)
-      return
+      return rejectRequest(origin, method, .noLeader)
     }
-    if isFull, method != .status {
-      rejectRequest(origin, method, .tooManyRequests)
-      return
-    }
+    if isFull, method != .status { return rejectRequest(origin, method, .tooManyRequests) }
     do throws(KVError) { try dispatchRequest(origin, method, identity, body) } catch {
       rejectRequest(origin, method, error.status)
     }
@@ -122,7 +115,7 @@ extension StoreMember {
     case .certificateRolesGet: enqueueRead(.certificateRoles, origin, identity)
     case .certificateRolesApply:
       let request = try RequestValidator.decode(body, as: CertificateRolesApplyRequest.self)
-      try RequestValidator.validateCertificateRoles(request.document)
+      _ = try RequestValidator.decodeCertificateRoles(request.document)
       propose(.certificateRoles, request.document, identity, for: .unary(origin))
     case .importApply:
       try keySpace.authorize(.administrator, identity)

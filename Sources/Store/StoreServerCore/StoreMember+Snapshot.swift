@@ -104,12 +104,9 @@ extension MemberLimits {
   /// Returns the frames that respond to one `PeerFrame.fetch`.
   func snapshotChunkFrames(
     of content: Bytes, named file: Bytes, from offset: UInt64, in snapshot: LogIndex
-  )
-    -> [PeerFrame]
-  {
-    stride(from: Int(clamping: offset), to: content.count, by: snapshotChunkBytes).prefix(
-      snapshotChunksInFlight
-    ).map { start in
+  ) -> [PeerFrame] {
+    let starts = stride(from: Int(clamping: offset), to: content.count, by: snapshotChunkBytes)
+    return starts.prefix(snapshotChunksInFlight).map { start in
       PeerFrame.chunk(
         snapshot: snapshot, file: file, offset: UInt64(start), total: UInt64(content.count),
         bytes: content.dropFirst(start).prefix(snapshotChunkBytes))

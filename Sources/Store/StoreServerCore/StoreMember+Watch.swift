@@ -40,7 +40,7 @@ extension StoreMember {
     output.end(origin, status)
   }
 
-  /// Sends events to watchers, up to the limit for one step.
+  /// Sends events to watchers, up to `MemberLimits.watchBytesPerStep`.
   mutating func deliverWatchEvents() {
     guard keySpace.watchStreamCount > 0 else {
       isWatchBacklogged = false

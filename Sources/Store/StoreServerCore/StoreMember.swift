@@ -30,9 +30,9 @@ public struct StoreMember: ~Copyable, Core {
   /// When the last batch was applied. The cluster time does not include the time since then.
   var appliedAt: Instant
   var now: ClockReading
-  /// The deadline of requests that arrive in the current step.
+  /// The deadline of requests that arrive in the current call of `step`.
   private(set) var requestDeadline = Instant(nanoseconds: 0)
-  /// Whether the current step has had a tick, so that timeouts must be checked.
+  /// Whether the current call of `step` has had a tick, so that timeouts must be checked.
   private var isExpiryDue = false
 
   var output = MemberOutput()
@@ -62,9 +62,9 @@ public struct StoreMember: ~Copyable, Core {
   /// The open Lock and Election calls. Never iterated, to keep effects deterministic.
   var lockCalls: [RequestOrigin: LockCall] = [:]
   var defragmenting: [RequestOrigin] = []
-  /// Whether watchers have more events than the last step could send.
+  /// Whether watchers have more events than the last call of `step` could send.
   var isWatchBacklogged = false
-  /// Whether a read or write was queued after this step had dispatched its requests.
+  /// Whether a read or write was queued after the last call of `step` had dispatched its requests.
   private var hasLateRequests = false
 
   // Replication and storage.
@@ -87,7 +87,7 @@ public struct StoreMember: ~Copyable, Core {
 
   // MARK: - Events
 
-  /// Does nothing after a `.stop` effect.
+  /// Handles the events and appends the resulting effects. Does nothing after a `.stop` effect.
   public mutating func step(
     _ events: [MemberEvent], at moment: ClockReading, into effects: inout [MemberEffect]
   ) {
@@ -138,7 +138,7 @@ public struct StoreMember: ~Copyable, Core {
     }
   }
 
-  /// Whether work was deferred to keep the step short. If so, deliver `.resume` after other pending
+  /// Whether work was deferred to keep `step` short. If so, deliver `.resume` after other pending
   /// events.
   public var hasBacklog: Bool {
     !output.isStopped
@@ -148,8 +148,9 @@ public struct StoreMember: ~Copyable, Core {
         || hashCheck.hasWork || hasLateRequests)
   }
 
-  /// Emits the applied mark, before any response that exposes the applied state. Until the member
-  /// has caught up, the previous process's mark is kept, because it may have a higher index.
+  /// Emits the ID of the last applied entry, before any response that exposes the applied state.
+  /// Until the member has caught up, the ID that the previous process stored is kept, because it
+  /// may have a higher index.
   private mutating func emitAppliedMark() {
     guard applied != lastMarked, catchUp.isComplete else { return }
     lastMarked = applied
@@ -176,15 +177,14 @@ public struct StoreMember: ~Copyable, Core {
     tickRollbackDetector()
   }
 
-  /// Does the work at the end of every step. Replication is emitted before the local disk write,
-  /// and responses last.
+  /// Does the work at the end of every call of `step`. Replication is emitted before the local disk
+  /// write, and responses last.
   private mutating func finishStep() {
     if !output.isStopped { continueHashCheck() }
     guard !output.isStopped else { return }
     applyCommitted()
     guard !output.isStopped, keySpace.damagedSegment == nil else { return }
-    // Expire after applying, so that a write that commits in the step of its deadline gets its
-    // result.
+    // Expire after applying, so that a write that commits just at its deadline gets its result.
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
     if !keySpace.isApplying { advanceCatchUp() }
@@ -203,7 +203,7 @@ public struct StoreMember: ~Copyable, Core {
     if membership.isRemoved { output.stop(.removed) }
   }
 
-  /// Does one step's share of all work that reads the key space.
+  /// Does a limited amount of each kind of work that reads the key space.
   private mutating func advanceKeySpaceWork() {
     serveReads()
     hashes.advance(bytesMax: configuration.limits.readBytesPerStep, header: header, into: &output)
@@ -235,7 +235,7 @@ public struct StoreMember: ~Copyable, Core {
       case .sendAfterPersist(let message):
         heldMessages.send(raftFrames.encodeFrame(message), to: message.to, into: &output)
       case .committed:
-        // Committed entries are applied at the end of the step, in slices.
+        // Committed entries are applied in `finishStep`, a limited number at a time.
         break
       case .roleChanged(let change):
         handleRoleChange(change)
@@ -272,8 +272,7 @@ public struct StoreMember: ~Copyable, Core {
     do throws(PeerFrameError) {
       frame = try PeerFrame(decoding: bytes)
     } catch {
-      output.report(.malformedFrame(from: peer, error))
-      return
+      return output.report(.malformedFrame(from: peer, error))
     }
     guard !membership.peers.removed.contains(peer) else {
       if frame != .removed { output.send(.removed, to: peer) }

@@ -1,4 +1,4 @@
-/// The writes that a member has proposed itself. At most one per topic is pending.
+/// The writes that a member proposes without a client request. At most one per kind is pending.
 struct SystemProposals {
   enum WriteKind: Int {
     case attributes
@@ -11,11 +11,11 @@ struct SystemProposals {
   private var numbers: [UInt64?] = [nil, nil, nil, nil, nil]
   var ticksWithoutRoles = 0
 
-  mutating func record(_ topic: WriteKind, number: UInt64) {
-    numbers[topic.rawValue] = number
+  mutating func record(_ kind: WriteKind, number: UInt64) {
+    numbers[kind.rawValue] = number
   }
 
-  func isPending(_ topic: WriteKind, _ pending: PendingWrites) -> Bool {
-    numbers[topic.rawValue].map { pending.contains($0) } ?? false
+  func isPending(_ kind: WriteKind, _ pending: PendingWrites) -> Bool {
+    numbers[kind.rawValue].map { pending.contains($0) } ?? false
   }
 }

@@ -18,12 +18,8 @@ public struct WALInspection: Sendable {
   ) {
     var reader = WALReader(
       directory: configuration.directory, checkpoint: checkpoint, durableFloor: durableFloor)
-    do throws(WALError) {
-      try reader.readAllSegments(disk)
-    } catch {
-      self.error = error
-    }
+    do { try reader.readAllSegments(disk) } catch { self.error = error }
     (hardState, tornPosition) = (reader.replay.hardState, reader.tornPosition)
-    entries = reader.replay.replayedEntries()
+    entries = reader.replay.replayedEntries
   }
 }

@@ -34,11 +34,7 @@ struct WALReader {
   }
 
   mutating func readAllSegments(_ disk: any Disk) throws(WALError) {
-    do throws(DiskError) {
-      files = try disk.list(directory)
-    } catch {
-      throw .disk(error)
-    }
+    do { files = try disk.list(directory) } catch { throw .disk(error) }
     let found = files.compactMap { WALSegment.parseFileNumber($0, suffix: ".wal") }.sorted()
     guard !found.isEmpty else { throw .missing(directory: directory) }
     // Find the latest consecutive generations. Segments before a gap must not be needed.
@@ -59,8 +55,7 @@ struct WALReader {
       guard position + 1 < generations.count else { break }
       let next = try loadSegment(generations[position + 1], disk)
       guard try continueInSegment(generations[position + 1], next) else {
-        try handleEndOfLog(bytes, later: Array(generations[(position + 1)...]), disk)
-        return
+        return try handleEndOfLog(bytes, later: Array(generations[(position + 1)...]), disk)
       }
       bytes = next
     }
@@ -103,12 +98,10 @@ struct WALReader {
   private mutating func startSegment(_ header: WALSegmentHeader) {
     segments.append(
       WriteAheadLog.Segment(
-        generation: header.generation, bytes: Int(clamping: header.segmentBytes),
-        lastIndex: .zero))
+        generation: header.generation, bytes: Int(clamping: header.segmentBytes)))
     chain = header.chain
     durable = max(durable, header.durable)
-    end = WALPosition(
-      generation: header.generation, offset: UInt64(WALSegment.sectorBytes))
+    end = WALPosition(generation: header.generation, offset: UInt64(WALSegment.sectorBytes))
   }
 
   /// Returns false if the log ends before this segment.
@@ -138,8 +131,7 @@ struct WALReader {
       }
       chain = batch.chain
       durable = max(durable, batch.durable)
-      end = WALPosition(
-        generation: end.generation, offset: end.offset + UInt64(batch.bytes))
+      end = WALPosition(generation: end.generation, offset: end.offset + UInt64(batch.bytes))
       segments[segments.count - 1].durableBytes = end.offset
     }
   }
@@ -244,14 +236,9 @@ struct WALReader {
     mutating func scanBatchHeaders(
       at bytes: Bytes, from offset: Int, generation: UInt64, salt: UInt64
     ) {
-      var offset = offset
-      while offset < bytes.count {
-        if let header = WALBatchHeader.decode(
-          bytes, at: offset, generation: generation, salt: salt)
-        {
-          recordDurablePosition(header.durable)
-        }
-        offset += WALSegment.sectorBytes
+      for offset in stride(from: offset, to: bytes.count, by: WALSegment.sectorBytes) {
+        let header = WALBatchHeader.decode(bytes, at: offset, generation: generation, salt: salt)
+        if let header { recordDurablePosition(header.durable) }
       }
     }
   }
@@ -358,7 +345,5 @@ struct WALReplay {
   /// snapshot and writing the reset record.
   var needsReset: Bool { termAtCheckpoint != checkpoint.term || last.index < checkpoint.index }
 
-  mutating func replayedEntries() -> [Entry] {
-    needsReset ? [] : entries
-  }
+  var replayedEntries: [Entry] { needsReset ? [] : entries }
 }

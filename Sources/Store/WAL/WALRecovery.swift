@@ -27,7 +27,6 @@ extension WriteAheadLog {
     var log = WriteAheadLog(
       configuration: configuration, salt: reader.salt, segments: reader.segments, end: reader.end,
       chain: reader.chain, hardState: reader.replay.hardState, last: reader.replay.last)
-    let entries = reader.replay.replayedEntries()
     if reader.replay.needsReset { log.reset(to: checkpoint) }
     let operations = try log.flush()
     if configuration.plantedBug.is(.trustedTail) { reader.acceptUnconfirmedTail() }
@@ -39,7 +38,7 @@ extension WriteAheadLog {
     }
     if operations != nil { _ = log.recordFlushCompleted() }
     return WALRecovery(
-      log: log, hardState: reader.replay.hardState, entries: entries,
+      log: log, hardState: reader.replay.hardState, entries: reader.replay.replayedEntries,
       tornPosition: reader.tornPosition)
   }
 }

@@ -47,7 +47,7 @@ public struct WriteAheadLog: Sendable {
     let generation: UInt64
     let bytes: Int
     /// The highest index of its entries, or zero if it has none.
-    var lastIndex: LogIndex
+    var lastIndex = LogIndex.zero
     /// The end of its last durable batch, or of its header.
     var durableBytes = UInt64(WALSegment.sectorBytes)
   }
@@ -123,29 +123,22 @@ public struct WriteAheadLog: Sendable {
     let file = WALSegment.segmentFilePath(1, in: configuration.directory)
     let log = WriteAheadLog(
       configuration: configuration, salt: salt,
-      segments: [
-        Segment(generation: 1, bytes: configuration.segmentBytes, lastIndex: .zero)
-      ],
+      segments: [Segment(generation: 1, bytes: configuration.segmentBytes)],
       end: WALPosition(generation: 1, offset: UInt64(WALSegment.sectorBytes)), chain: 0,
       hardState: HardState(), last: .zero)
-    return (
-      log,
-      [
-        .makeDirectory(configuration.directory), .create(file, size: configuration.segmentBytes),
-        .write(file, offset: 0, buffer.take()), .sync(file),
-        .syncDirectory(configuration.directory), .syncDirectory(configuration.directory.directory),
-      ]
-    )
+    let operations: [DiskOperation] = [
+      .makeDirectory(configuration.directory), .create(file, size: configuration.segmentBytes),
+      .write(file, offset: 0, buffer.take()), .sync(file),
+      .syncDirectory(configuration.directory), .syncDirectory(configuration.directory.directory),
+    ]
+    return (log, operations)
   }
 
   // MARK: - Appending
 
   public var hasWaiting: Bool { !waiting.isEmpty }
 
-  public var isWriting: Bool {
-    if case .writing = phase { return true }
-    return false
-  }
+  public var isWriting: Bool { if case .writing = phase { true } else { false } }
 
   public mutating func append(_ request: PersistRequest) {
     if let state = request.hardState {
@@ -199,14 +192,12 @@ public struct WriteAheadLog: Sendable {
     if configuration.plantedBug.is(.logUnsynced) { operations.removeAll { $0 == .sync(file) } }
     if configuration.plantedBug.is(.logNameUnsynced), needsNewSegment { operations.removeLast() }
     flushedBytes += UInt64(batchBytes)
-    let batchEnd = WALPosition(
-      generation: end.generation, offset: end.offset + UInt64(batchBytes))
-    end = batchEnd
-    phase = .writing(end: batchEnd, sequence: sequence)
+    end = WALPosition(generation: end.generation, offset: end.offset + UInt64(batchBytes))
+    phase = .writing(end: end, sequence: sequence)
     return operations
   }
 
-  /// Returns the last request that the flush completed, if any.
+  /// Marks the flush as durable, and returns the last persist request that it completed, if any.
   public mutating func recordFlushCompleted() -> PersistSequence? {
     guard case .writing(let end, let sequence) = phase else {
       preconditionFailure("no flush is outstanding")
@@ -217,7 +208,7 @@ public struct WriteAheadLog: Sendable {
     return sequence
   }
 
-  /// It is no longer known what is durable, so all further writes fail.
+  /// Makes all further writes fail, because after a failed flush it is unknown what is durable.
   public mutating func recordFlushFailed() {
     phase = .poisoned
   }
@@ -258,8 +249,7 @@ public struct WriteAheadLog: Sendable {
       salt: salt, generation: generation, segmentBytes: UInt64(configuration.segmentBytes),
       durable: durable, chain: chain, hardState: hardState, last: last)
     header.encode(into: &buffer)
-    segments.append(
-      Segment(generation: generation, bytes: configuration.segmentBytes, lastIndex: .zero))
+    segments.append(Segment(generation: generation, bytes: configuration.segmentBytes))
     end = WALPosition(generation: generation, offset: UInt64(WALSegment.sectorBytes))
     currentFile = file
   }
@@ -325,8 +315,7 @@ public struct WriteAheadLog: Sendable {
     let needed =
       WALSegment.sectorBytes + WALSegment.roundedToSectors(WALBatchHeader.bytes + bodyBytes)
     let segment = Segment(
-      generation: end.generation + 2, bytes: max(needed, configuration.segmentBytes),
-      lastIndex: .zero)
+      generation: end.generation + 2, bytes: max(needed, configuration.segmentBytes))
     var next = WriteAheadLog(
       configuration: configuration, salt: salt, segments: [segment],
       end: WALPosition(generation: segment.generation, offset: UInt64(WALSegment.sectorBytes)),
@@ -384,8 +373,8 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// Returns the next operations that prepare a spare segment before the current one is full, or
-  /// nil if none is needed or a write is in progress. Small steps keep log writes from waiting.
-  /// Call `recordSparePrepared` when they complete.
+  /// nil if none is needed or a write is in progress. Each write is small, so that log writes do
+  /// not wait. Call `recordSparePrepared` when they complete.
   public mutating func prepareSpareSegment() -> [DiskOperation]? {
     if partialSpare == nil {
       guard spares.isEmpty, Int(end.offset) * 2 > segments[segments.count - 1].bytes else {

@@ -2,8 +2,8 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// A description of a change of users, roles or the enabled state, for the log. It never contains
-/// a password or a hash.
+/// A description of a change of users, roles or whether authentication is enabled, for the log. It
+/// never contains a password or a hash.
 public struct AuthAuditEntry: Hashable, Sendable {
   /// The change, such as "added a user".
   public let action: String

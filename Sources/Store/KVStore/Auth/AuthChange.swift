@@ -1,7 +1,7 @@
 public import Base
 import Protobuf
 
-/// A change of users, roles or the enabled state: the body of an `auth` command.
+/// A change of users, roles or whether authentication is enabled: the body of an `auth` command.
 public struct AuthChange: Hashable, Sendable {
   /// The raw values are part of the log format.
   public enum Kind: UInt64, Sendable {

@@ -52,9 +52,8 @@ extension AuthStore {
     disabledRevision = try reader.readVarint()
     tokenSecret = try reader.readLengthPrefixedBytes().detached
     for _ in 0..<(try reader.readCount(itemBytesMin: 2)) {
-      let (passwordRevision, record) = (
-        try reader.readVarint(), try reader.readLengthPrefixedBytes()
-      )
+      let passwordRevision = try reader.readVarint()
+      let record = try reader.readLengthPrefixedBytes()
       do throws(ProtobufError) {
         try insert(user: record, passwordRevision: passwordRevision)
       } catch {

@@ -86,9 +86,8 @@ public struct CertificateRoles: Hashable, Sendable {
     /// Substitutes the CN. Returns nil if the pattern does not apply to this CN.
     func keyForCommonName(_ commonName: Bytes) -> Bytes? {
       guard let after else { return before }
-      let name = commonName.array
-      if name.isEmpty || name.contains(UInt8(ascii: "/")) { return nil }
-      return Bytes(before.array + name + after.array)
+      if commonName.isEmpty || commonName.contains("/") { return nil }
+      return Bytes(joining: [before, commonName, after])
     }
   }
 
@@ -104,10 +103,8 @@ public struct CertificateRoles: Hashable, Sendable {
     var roles: [Role] = []
     for (position, element) in elements.enumerated() {
       let path = "roles[\(position)]"
-      let role = try CertificateRoles.parseRole(element, path)
-      if role.name == CertificateRoles.administrator
-        || roles.contains(where: { $0.name == role.name })
-      {
+      let role = try Self.parseRole(element, path)
+      if role.name == Self.administrator || roles.contains(where: { $0.name == role.name }) {
         throw .reservedOrRepeatedRole(path: path)
       }
       roles.append(role)
@@ -191,13 +188,7 @@ public struct CertificateRoles: Hashable, Sendable {
   ) throws(CertificateRolesError) -> KeyPattern {
     let bytes = Array(text.utf8)
     let placeholder = Array("{cn}".utf8)
-    var offsets: [Int] = []
-    if bytes.count >= placeholder.count {
-      for start in 0...bytes.count - placeholder.count
-      where bytes[start..<start + placeholder.count].elementsEqual(placeholder) {
-        offsets.append(start)
-      }
-    }
+    let offsets = bytes.indices.filter { bytes[$0...].starts(with: placeholder) }
     guard let offset = offsets.first else { return KeyPattern(before: Bytes(bytes), after: nil) }
     let before = Bytes(Array(bytes[..<offset]))
     let after = Bytes(Array(bytes[(offset + placeholder.count)...]))

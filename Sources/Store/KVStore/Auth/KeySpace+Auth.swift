@@ -47,21 +47,14 @@ extension KeySpace {
     return identity?.commonName ?? Bytes()
   }
 
-  /// The document takes effect with this log entry, including for open watches. An empty document
-  /// disables certificate roles.
+  /// Replaces the certificate roles. The new document takes effect with this log entry, including
+  /// for open watches. An empty document disables certificate roles.
   mutating func applyCertificateRoles(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     try authorize(.administrator, command.identity)
-    if command.body.isEmpty {
-      certificateRoles = nil
-    } else {
-      do throws(CertificateRolesError) {
-        certificateRoles = try CertificateRoles(parsing: command.body)
-      } catch {
-        throw .malformedCertificateRoles(error)
-      }
-    }
+    certificateRoles =
+      command.body.isEmpty ? nil : try RequestValidator.decodeCertificateRoles(command.body)
     certificateRolesRevision += 1
     permissionCache.removeAll()
     cancelUnauthorizedWatches()
@@ -84,9 +77,7 @@ extension KeySpace {
   /// Returns the existing keys that grant the client read access to `key`; see `grants` in
   /// `CertificateRoles`.
   func existingGrantKeys(_ key: Bytes, _ permissions: Permissions) -> [Bytes] {
-    permissions.grantKeys(for: key).filter { grant in
-      tree.find(grant).map { $0 & KeyTree.uncounted == 0 } ?? false
-    }
+    permissions.grantKeys(for: key).filter { liveOrdinal(of: $0) != nil }
   }
 
   func checkPermission(_ request: RangeRequest, _ permissions: Permissions) throws(KVError) {

@@ -21,16 +21,12 @@ extension KeySpace {
   public var tokenSecret: Bytes { auth.tokenSecret }
   public var hasCertificateRoles: Bool { certificateRoles != nil }
 
-  /// The change takes effect with this log entry, including for open watches.
+  /// Applies an `AuthChange`. It takes effect immediately, including for open watches.
   mutating func applyAuthChange(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let decoded: AuthChange?
-    do throws(ProtobufError) {
-      decoded = try AuthChange(decoding: command.body)
-    } catch {
-      throw .malformed(error)
-    }
+    do { decoded = try AuthChange(decoding: command.body) } catch { throw .malformed(error) }
     guard let change = decoded else { throw .auth(.invalidManagement) }
     try authorize(.administrator, command.identity)
     let (wasEnabled, before) = (auth.isEnabled, auth.revision)
@@ -38,18 +34,15 @@ extension KeySpace {
     case .offerSecret: break
     case .enable: try editAuthStore(change) { (store, _: AuthEnableRequest) in try store.enable() }
     case .disable: auth.disable()
-    case .addUser: try editAuthStore(change) { try $0.addUser($1 as AuthUserAddRequest) }
-    case .deleteUser: try editAuthStore(change) { try $0.deleteUser($1 as AuthUserDeleteRequest) }
+    case .addUser: try editAuthStore(change) { try $0.addUser($1) }
+    case .deleteUser: try editAuthStore(change) { try $0.deleteUser($1) }
     case .changePassword: try editAuthStore(change) { try $0.changePassword($1) }
-    case .grantRole: try editAuthStore(change) { try $0.grantRole($1 as AuthUserGrantRoleRequest) }
-    case .revokeRole:
-      try editAuthStore(change) { try $0.revokeRole($1 as AuthUserRevokeRoleRequest) }
-    case .addRole: try editAuthStore(change) { try $0.addRole($1 as AuthRoleAddRequest) }
-    case .deleteRole: try editAuthStore(change) { try $0.deleteRole($1 as AuthRoleDeleteRequest) }
-    case .grantPermission:
-      try editAuthStore(change) { try $0.grantPermission($1 as AuthRoleGrantPermissionRequest) }
-    case .revokePermission:
-      try editAuthStore(change) { try $0.revokePermission($1 as AuthRoleRevokePermissionRequest) }
+    case .grantRole: try editAuthStore(change) { try $0.grantRole($1) }
+    case .revokeRole: try editAuthStore(change) { try $0.revokeRole($1) }
+    case .addRole: try editAuthStore(change) { try $0.addRole($1) }
+    case .deleteRole: try editAuthStore(change) { try $0.deleteRole($1) }
+    case .grantPermission: try editAuthStore(change) { try $0.grantPermission($1) }
+    case .revokePermission: try editAuthStore(change) { try $0.revokePermission($1) }
     }
     if auth.tokenSecret.isEmpty, auth.isUsed { auth.tokenSecret = change.secret.detached }
     if auth.isEnabled != wasEnabled || (wasEnabled && auth.revision != before) {
@@ -63,14 +56,10 @@ extension KeySpace {
     _ change: AuthChange, _ body: (inout AuthStore, Request) throws -> Void
   ) throws(KVError) {
     let request: Request = try RequestValidator.decode(change.request)
-    do {
-      try body(&auth, request)
-    } catch {
-      throw .auth(error as? AuthError ?? .invalidManagement)
-    }
+    do { try body(&auth, request) } catch { throw .auth(error as? AuthError ?? .invalidManagement) }
   }
 
-  /// Users may read their own entry and their own roles.
+  /// Responds to a read of users or roles. Any user may read their own user and roles.
   public func writeAuthResponse(
     _ query: AuthQuery, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer

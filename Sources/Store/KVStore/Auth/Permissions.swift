@@ -50,9 +50,8 @@ struct Permissions {
     let granted = roles.flatMap { store.roles[$0] ?? [] }
     func permittedRanges(of kind: AuthPermission.Kind) -> RangeUnion {
       RangeUnion(
-        granted.filter { $0.permType == kind || $0.permType == .readwrite }.map { permission in
-          let range = KeyRange(key: permission.key, rangeEnd: permission.rangeEnd)
-          return (range.start, range.isSingle ? range.start.successor : range.end)
+        granted.filter { $0.permType == kind || $0.permType == .readwrite }.map {
+          ($0.key, KeyRange(key: $0.key, rangeEnd: $0.rangeEnd).exclusiveEnd)
         })
     }
     (reads, writes) = (permittedRanges(of: .read), permittedRanges(of: .write))
@@ -72,18 +71,12 @@ struct Permissions {
   /// Whether the entire range is permitted. An empty range, whose end is not after its start, is
   /// evaluated by its start.
   func covers(_ range: KeyRange, _ access: KeyAccessMode) -> Bool {
-    if isAdministrator { return true }
-    let end = range.isSingle ? range.start.successor : range.end
-    switch access {
-    case .read: return reads.covers(range.start, end)
-    case .write: return writes.covers(range.start, end)
-    }
+    isAdministrator || (access == .read ? reads : writes).covers(range.start, range.exclusiveEnd)
   }
 
   /// The keys whose existence permits reading exactly this key.
   func grantKeys(for key: Bytes) -> [Bytes] {
-    guard let first = key.isEmpty ? nil : key[0], first == UInt8(ascii: "/") else { return [] }
-    return grants.map { Bytes($0.array + key.array) }
+    key.hasPrefix("/") ? grants.map { Bytes(joining: [$0, key]) } : []
   }
 }
 
@@ -100,7 +93,7 @@ extension CertificateRoles.Permission.Scope {
   }
 }
 
-/// The permissions of recent clients.
+/// A cache of the permissions of recent clients.
 ///
 /// It is a class so that reads, which change no state, can fill it. Every change of certificate
 /// roles, users or roles must empty it.

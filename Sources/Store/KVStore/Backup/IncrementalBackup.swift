@@ -13,7 +13,7 @@ public struct IncrementalBackup {
   private let damage: SegmentDamageReport
   private var cursor = Cursor()
   private var plan = BoltLayoutPlan()
-  /// Nil during the first pass, which only builds the plan.
+  /// Nil during the first pass over the data, which only computes the page layout.
   private var writer: BoltWriter?
   /// The bytes not yet returned. Valid once output has started.
   public private(set) var remainingBytes: UInt64 = 0

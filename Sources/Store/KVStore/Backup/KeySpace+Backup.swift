@@ -30,7 +30,7 @@ extension BoltReader {
     return checksum.value
   }
 
-  /// Any error other than a `BackupError` is reported as a damaged bucket.
+  /// Calls `body` for each entry of a bucket. A decoding error is reported as a damaged bucket.
   fileprivate func forEachEntry(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void)
     throws(BackupError)
   {
@@ -93,9 +93,7 @@ extension KeySpace {
     try backup.forEachEntry(BackupSchema.keys) { entry in
       guard let position = BackupSchema.parseRevisionKey(entry.key),
         last < (position.main, position.sub)
-      else {
-        throw BackupError.damaged(bucket: BackupSchema.keys.text)
-      }
+      else { throw BackupError.damaged(bucket: BackupSchema.keys.text) }
       last = (position.main, position.sub)
       // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
       if entry.value.isEmpty { return }
@@ -110,15 +108,13 @@ extension KeySpace {
     }
     // A compaction may have removed the last revisions, if they were deletions.
     space.revision = max(last.main, space.compacted)
-    try space.attachRestoredLeases()
+    if let missing = space.attachKeysToLeases() { throw .leaseMissing(missing.knownFields.lease) }
     return space
   }
 
   private mutating func restore(
     keelsonEntry entry: BoltEntry, into writers: inout Deque<RevisionAuthor>
-  )
-    throws
-  {
+  ) throws {
     var reader = KVFormatReader(entry.value)
     if entry.key == BackupSchema.roles {
       let revision = try reader.readVarint()
@@ -173,11 +169,7 @@ extension KeySpace {
     let change = LogChange(
       main: position.main, sub: position.sub, key: pair.key,
       previous: (replaced ?? 0) & ~KeyTree.uncounted, put: position.isTombstone ? nil : put)
-    _ = log.append(change, wall: wall, user: user)
-  }
-
-  private mutating func attachRestoredLeases() throws(BackupError) {
-    if let missing = attachKeysToLeases() { throw .leaseMissing(missing.knownFields.lease) }
+    log.append(change, wall: wall, user: user)
   }
 
   /// Replaces the certificate roles directly. Use it only before a member starts serving this

@@ -6,9 +6,9 @@ import EtcdAPI
 ///
 /// Each request has changes in revision order and the number of changes before it. A repeated
 /// request therefore has no effect, and a write by any other client is detected. The leases of
-/// imported keys are held: they do not expire until the final requests set their TTLs.
+/// imported keys do not expire until the final requests set their TTLs.
 extension KeySpace {
-  /// The expiry of a held lease.
+  /// The expiry of an imported lease until the import sets its TTL.
   private static let never = UInt64.max
   private static let revisionMax: Int64 = 1 << 61
 
@@ -56,9 +56,7 @@ extension KeySpace {
     for event in request.events {
       guard let pair = event.kv, !pair.key.isEmpty else { throw .keyNotProvided }
       guard (minimumRevision..<max(minimumRevision, Self.revisionMax)).contains(pair.modRevision)
-      else {
-        throw .importOutOfOrder
-      }
+      else { throw .importOutOfOrder }
       minimumRevision = pair.modRevision
       let validRange = 1...pair.modRevision
       let isPut = validRange.contains(pair.createRevision) && validRange.contains(pair.version)

@@ -99,11 +99,8 @@ struct KeySpaceManifest {
     if let memberList { buffer.write(prefixed: memberList.encoded) }
     if version >= 3 { writeHoleOffsets(into: &buffer) }
     if version >= 4 { auth.encode(into: &buffer) }
-    let body = buffer.take()
-    var output = ByteBuffer(capacity: body.count + 4)
-    output.write(body)
-    output.write(littleEndian: CRC32C.checksum(body))
-    return output.take()
+    buffer.write(littleEndian: buffer.checksum(of: 0..<buffer.count))
+    return buffer.take()
   }
 
   private func writeHoleOffsets(into buffer: inout ByteBuffer) {
@@ -126,9 +123,7 @@ struct KeySpaceManifest {
     var trailer = KVFormatReader(bytes[bytes.count - 4..<bytes.count])
     let expected = try trailer.readInteger(UInt32.self)
     let actual = CRC32C.checksum(bytes[0..<bytes.count - 4])
-    guard expected == actual else {
-      throw .checksumMismatch(expected: expected, actual: actual)
-    }
+    guard expected == actual else { throw .checksumMismatch(expected: expected, actual: actual) }
     try readScalarFields(&reader)
     for _ in 0..<(try reader.readCount(itemBytesMin: 2)) {
       let member = try reader.readVarint()
@@ -220,7 +215,8 @@ struct KeySpaceManifest {
 }
 
 extension KeySpace {
-  /// This is cheap: only the tail segment and the leases are copied.
+  /// Creates a checkpoint of the current state. This is cheap: only the tail segment and the leases
+  /// are copied.
   public func makeCheckpoint() -> Checkpoint {
     var manifest = KeySpaceManifest()
     manifest.revision = revision

@@ -44,7 +44,7 @@ public struct KeySpaceRestorer: ~Copyable {
 
   /// Makes the new key space use the `SegmentDamageReport` of the one that it replaces, because
   /// reads in progress still refer to the old segments. Call this before adding any segment,
-  /// because a mapped segment keeps the flag that it was added with.
+  /// because a mapped segment keeps the report that it was added with.
   public mutating func shareDamageReports(with replaced: borrowing KeySpace) {
     precondition(added == 0, "no segment has been added")
     space.log.damage = replaced.log.damage
@@ -87,15 +87,13 @@ public struct KeySpaceRestorer: ~Copyable {
     added += 1
   }
 
-  /// All segments must have been added.
+  /// Returns the restored key space. All segments must have been added.
   public consuming func finish() throws(KVFormatError) -> KeySpace {
     precondition(next == nil, "a segment is missing")
     let memory = SegmentMemory(capacity: max(space.configuration.segmentBytes, manifest.tail.count))
     memory.append(manifest.tail)
     let tail = try readSegment(memory, holes: [], isSealed: false)
-    guard lastOrdinal < manifest.nextOrdinal else {
-      throw .outOfRange(lastOrdinal, offset: 0)
-    }
+    guard lastOrdinal < manifest.nextOrdinal else { throw .outOfRange(lastOrdinal, offset: 0) }
     space.log.restore(tail: tail, nextOrdinal: manifest.nextOrdinal)
     try indexRecords(tail)
     if space.configuration.plantedBug.is(.leasedKeysForgotten) { hasLeasedRecords = false }
@@ -126,9 +124,7 @@ public struct KeySpaceRestorer: ~Copyable {
     while offset < memory.count {
       let record = LogRecord(memory: memory, offset: offset)
       guard record.isWellFormed, let fields = record.fields, isValidNextRecord(record, fields)
-      else {
-        throw .inconsistentRecord(offset: offset)
-      }
+      else { throw .inconsistentRecord(offset: offset) }
       (lastOrdinal, lastRevision) = (record.ordinal, record.main)
       if fields.lease != 0 { hasLeasedRecords = true }
       if holes.first == UInt32(offset) {
@@ -196,7 +192,7 @@ extension KeySpace {
 
 extension LogRecord {
   /// Whether the record's lengths lie within its memory and its body begins with its key, so that
-  /// the view's properties may be read.
+  /// its properties can be read safely.
   fileprivate var isWellFormed: Bool {
     let available = memory.count - offset - Self.headerBytes
     guard available >= 0 else { return false }

@@ -39,7 +39,7 @@ extension KeySpace {
     writer.writeHeader(revision)
   }
 
-  /// For an unknown lease, responds with TTL 0, as etcd's keep-alive stream does.
+  /// Renews a lease. For an unknown lease, responds with TTL 0, as etcd's keep-alive stream does.
   mutating func applyLeaseRenew(
     _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
@@ -74,8 +74,7 @@ extension KeySpace {
   private mutating func revoke(_ lease: Lease, _ context: WriteContext) {
     var write = context
     for key in lease.sortedKeys where damagedSegment == nil {
-      guard let value = tree.find(key), value & KeyTree.uncounted == 0,
-        let record = log.record(value)
+      guard let ordinal = liveOrdinal(of: key), let record = log.record(ordinal)
       else { preconditionFailure("a lease holds a key that is not there") }
       deleteKey(record, &write)
     }
@@ -100,10 +99,7 @@ extension KeySpace {
     writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       writer.write(request.id, field: 2)
-      guard let lease else {
-        writer.write(-1, field: 3)
-        return
-      }
+      guard let lease else { return writer.write(-1, field: 3) }
       let remainingSeconds = lease.expiry > now ? (lease.expiry - now) / 1000 : 0
       writer.write(Int64(clamping: remainingSeconds), field: 3)
       writer.write(lease.grantedSeconds, field: 4)

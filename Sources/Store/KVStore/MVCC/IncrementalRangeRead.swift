@@ -33,8 +33,8 @@ extension KeySpace {
     return min(request.readLimit, countKeys(range, at: revision, current: revision))
   }
 
-  /// Starts reading a range that `RequestValidator.range` has validated. Single-key and count-only
-  /// requests use `range` instead.
+  /// Starts reading a range that `RequestValidator.decodeValidRange` has validated. Single-key and
+  /// count-only requests use `writeRangeResponse` instead.
   public mutating func startRangeRead(
     _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader
   ) throws(KVError) -> IncrementalRangeRead {
@@ -42,9 +42,8 @@ extension KeySpace {
     if let permissions = try permissions(identity) { try checkPermission(request, permissions) }
     let readRevision = try resolveReadRevision(request, current: revision)
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd).detached
-    var (head, response) = (
-      ResponseWriter(header), IncrementalRangeResponse(isKeysOnly: request.keysOnly)
-    )
+    var head = ResponseWriter(header)
+    var response = IncrementalRangeResponse(isKeysOnly: request.keysOnly)
     head.writeHeader(revision)
     response.head = head.buffer.take()
     pinnedRevisions.append(readRevision)

@@ -8,7 +8,7 @@ import EtcdAPI
 /// from the index.
 struct CompactionProgress {
   let target: Int64
-  /// Whether all holes must be removed, because a client requested a defragmentation.
+  /// Whether segments that still contain compacted records must all be rewritten (Defragment).
   var removesHoles = false
   /// The first ordinal of the next segment to process.
   var next: UInt64 = 0
@@ -35,7 +35,7 @@ struct CompactionProgress {
 }
 
 extension KeySpace {
-  /// Compacts logically right away. The memory is reclaimed incrementally.
+  /// Makes the compacted revisions unreadable immediately. Their memory is freed incrementally.
   mutating func applyCompact(_ command: KVCommand, _ writer: inout ResponseWriter) throws(KVError) {
     let request: CompactionRequest = try RequestValidator.decode(command.body)
     try authorize(.administrator, command.identity)
@@ -49,8 +49,8 @@ extension KeySpace {
     writer.writeHeader(revision)
   }
 
-  /// Starts from the beginning of the log, which also covers the unfinished work of a previous
-  /// compaction.
+  /// Starts removing compacted records from the beginning of the log, which also covers the
+  /// unfinished work of a previous compaction.
   mutating func startCompaction() {
     compaction = CompactionProgress(
       target: compacted, removesHoles: compaction?.removesHoles ?? false,

@@ -42,10 +42,7 @@ extension KeySpace {
   private func nextIndexValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
     guard let start = deletion.next.take() else { return [] }
     let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)
-    if range.isSingle {
-      guard let value = tree.find(start), value & KeyTree.uncounted == 0 else { return [] }
-      return [value]
-    }
+    if range.isSingle { return liveOrdinal(of: start).map { [$0] } ?? [] }
     var values: [UInt64] = []
     var cursor = tree.cursor(from: start, to: range.end)
     if tree.readValues(&cursor, limit: keysMax, countedOnly: true, into: &values) {
@@ -57,12 +54,11 @@ extension KeySpace {
   /// Deletes a key, given its newest record.
   mutating func deleteKey(_ record: LogRecord, _ write: inout WriteContext) {
     let key = record.key
-    let ordinal = log.nextOrdinal
-    _ = tree.set(key, to: ordinal | KeyTree.uncounted)
+    _ = tree.set(key, to: log.nextOrdinal | KeyTree.uncounted)
     lessor.detach(key, from: record.knownFields.lease)
     let change = LogChange(
       main: write.main, sub: write.sub, key: key, previous: record.ordinal, put: nil)
-    _ = log.append(change, wall: wall, user: write.user)
+    log.append(change, wall: wall, user: write.user)
     write.sub += 1
   }
 }

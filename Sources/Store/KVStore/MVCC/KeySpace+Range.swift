@@ -11,7 +11,7 @@ extension KeySpace {
     return request.revision
   }
 
-  /// The caller must have validated `readRevision`.
+  /// Writes a RangeResponse at `readRevision`, which the caller must have validated.
   func writeRangeFromLog(
     _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
@@ -52,12 +52,8 @@ extension KeySpace {
   }
 
   /// Returns the newest records at `revision` of at most `limit` keys in a range, in key order.
-  func records(
-    _ range: KeyRange, at revision: Int64, current: Int64, limit: Int
-  ) -> [LogRecord] {
-    if range.isSingle {
-      return record(of: range.start, at: revision).map { [$0] } ?? []
-    }
+  func records(_ range: KeyRange, at revision: Int64, current: Int64, limit: Int) -> [LogRecord] {
+    if range.isSingle { return record(of: range.start, at: revision).map { [$0] } ?? [] }
     let isNewest = revision == current
     var records: [LogRecord] = []
     var values: [UInt64] = []
@@ -74,6 +70,11 @@ extension KeySpace {
       }
     }
     return records
+  }
+
+  /// Returns the ordinal of a key's newest record, or nil if the key does not exist or is deleted.
+  func liveOrdinal(of key: Bytes) -> UInt64? {
+    tree.find(key).flatMap { $0 & KeyTree.uncounted == 0 ? $0 : nil }
   }
 
   /// Returns a key's newest record at `revision`, or nil if the key did not exist.
@@ -115,7 +116,7 @@ extension KeySpace {
         // state at `revision`.
         if let previous, previous.main > revision { continue }
         if let previous, !previous.isTombstone { change += 1 }
-        if let value = tree.find(key), value & KeyTree.uncounted == 0 { change -= 1 }
+        if liveOrdinal(of: key) != nil { change -= 1 }
       }
       location = (location.segment + 1, 0)
     }

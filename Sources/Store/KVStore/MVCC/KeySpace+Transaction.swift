@@ -7,7 +7,7 @@ import EtcdAPI
 struct TransactionBranches {
   let succeeded: Bool
   let operations: [RequestOp]
-  /// The paths of the nested Txns among `operations`, in order.
+  /// The branches of the nested Txns among `operations`, in order.
   var nested: [TransactionBranches] = []
 }
 
@@ -81,8 +81,8 @@ extension KeySpace {
     }
   }
 
-  /// Whether running the path changes anything: it has a put, or a deletion of keys that exist
-  /// before the Txn. A Txn cannot delete its own puts.
+  /// Whether running the branches changes anything: they have a put, or a deletion of keys that
+  /// exist before the Txn. A Txn cannot delete its own puts.
   private func willChangeState(_ path: TransactionBranches) -> Bool {
     var nested = path.nested.makeIterator()
     for operation in path.operations {

@@ -40,12 +40,10 @@ extension KeySpace {
     write.sub > 0 ? write.main : revision
   }
 
-  /// All puts of a Txn are checked before any is applied.
+  /// Throws if a put needs a key or a lease that does not exist.
   func checkCanApply(_ request: PutRequest) throws(KVError) {
-    if request.ignoreValue || request.ignoreLease {
-      guard let value = tree.find(request.key), value & KeyTree.uncounted == 0 else {
-        throw .keyNotFound
-      }
+    if request.ignoreValue || request.ignoreLease, liveOrdinal(of: request.key) == nil {
+      throw .keyNotFound
     }
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }
   }
@@ -78,7 +76,7 @@ extension KeySpace {
       previous: (replaced ?? 0) & ~KeyTree.uncounted,
       put: LogChange.Put(
         value: value, createRevision: createRevision, version: version, lease: lease))
-    _ = log.append(change, wall: wall, user: write.user)
+    log.append(change, wall: wall, user: write.user)
     write.sub += 1
     counters.puts += 1
     if lease != oldLease {

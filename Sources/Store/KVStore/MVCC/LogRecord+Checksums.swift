@@ -77,7 +77,7 @@ extension LogRecord {
     var log = RevisionLog(segmentBytes: 1024)
     let put = LogChange.Put(value: Bytes(), createRevision: 1, version: 1, lease: 0)
     let change = LogChange(main: 1, sub: 0, key: "damaged", previous: 0, put: put)
-    _ = log.append(change, wall: WallTime(milliseconds: 0), user: Bytes())
+    log.append(change, wall: WallTime(milliseconds: 0), user: Bytes())
     return log.segments[0].record(0)
   }
 }

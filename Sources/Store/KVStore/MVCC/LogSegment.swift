@@ -56,7 +56,7 @@ struct LogSegment {
   private(set) var lastRevision: Int64 = 0
   private(set) var supersededBytes = 0
   private(set) var tombstoneCount = 0
-  /// The offset of each hole, in order.
+  /// The offsets of the compacted records whose bytes remain in the segment, in order.
   private(set) var holes: [UInt32] = []
   private var holeBytes = 0
   private var checksum = CRC32C()
@@ -81,7 +81,7 @@ struct LogSegment {
 
   var count: Int { offsets.count }
   var isEmpty: Bool { offsets.isEmpty }
-  /// The length without the holes.
+  /// The length in bytes, excluding compacted records.
   var bytes: Int { memory.count - holeBytes }
 
   func record(_ slot: Int) -> LogRecord {
@@ -133,10 +133,8 @@ struct LogSegment {
       precondition(ordinal > lastOrdinal, "records are in the order of their ordinals")
       if ordinals.isEmpty && ordinal != lastOrdinal + 1 {
         ordinals = (0..<count).map { firstOrdinal + UInt64($0) }
-        ordinals.append(ordinal)
-      } else if !ordinals.isEmpty {
-        ordinals.append(ordinal)
       }
+      if !ordinals.isEmpty { ordinals.append(ordinal) }
     }
     lastOrdinal = ordinal
     lastRevision = record.main

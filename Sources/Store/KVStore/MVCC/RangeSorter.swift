@@ -9,12 +9,12 @@ import EtcdAPI
 struct RangeSorter {
   private let request: RangeRequest
   /// The top of the heap is the record that comes last in the response.
-  private var heap = Heap<Item>()
+  private var heap = Heap<SortableRecord>()
   /// The records removed from the heap, in reverse response order.
   private var reversed: [LogRecord] = []
   private(set) var count = 0
 
-  private struct Item: Comparable {
+  private struct SortableRecord: Comparable {
     let record: LogRecord
     /// The sort key: a number, or the range of the record's value.
     var number: Int64 = 0
@@ -22,10 +22,12 @@ struct RangeSorter {
     let position: Int
     let isDescending: Bool
 
-    static func == (left: Item, right: Item) -> Bool { left.position == right.position }
+    static func == (left: SortableRecord, right: SortableRecord) -> Bool {
+      left.position == right.position
+    }
 
     /// Whether `left` comes later in the response.
-    static func < (left: Item, right: Item) -> Bool {
+    static func < (left: SortableRecord, right: SortableRecord) -> Bool {
       var order = left.number == right.number ? 0 : left.number < right.number ? -1 : 1
       if let own = left.value, let other = right.value {
         order = left.record.memory.compare(own, with: right.record.memory.bytes(other))
@@ -42,7 +44,8 @@ struct RangeSorter {
 
   /// Adds the next record, in key order.
   mutating func add(_ record: LogRecord) {
-    var item = Item(record: record, position: count, isDescending: request.sortOrder == .descend)
+    var item = SortableRecord(
+      record: record, position: count, isDescending: request.sortOrder == .descend)
     count += 1
     switch request.sortTarget {
     case .key: item.number = Int64(item.position)

@@ -99,16 +99,9 @@ struct RevisionLog: ~Copyable {
     return damage.segment == nil ? segments[segment].ordinal(slot) : nextOrdinal
   }
 
-  /// Returns the revision that superseded a record, or 0.
-  func supersedingRevision(_ ordinal: UInt64) -> Int64 {
-    guard let (segment, slot) = locate(of: ordinal) else { return 0 }
-    return segments[segment].superseded[slot]
-  }
-
   // MARK: Appending
 
-  /// Appends a change and returns its ordinal.
-  mutating func append(_ change: LogChange, wall: WallTime, user: Bytes) -> UInt64 {
+  mutating func append(_ change: LogChange, wall: WallTime, user: Bytes) {
     let bodyLength = change.bodyLength
     let length = LogRecord.headerBytes + bodyLength + user.count
     if segments[tail].memory.remaining < length { sealTailSegment(nextCapacity: length) }
@@ -131,7 +124,6 @@ struct RevisionLog: ~Copyable {
     segments[tail].registerRecord(at: start, superseded: 0)
     bytes += length
     markSuperseded(change.previous, by: change.main)
-    return ordinal
   }
 
   mutating func markSuperseded(_ ordinal: UInt64, by revision: Int64) {
@@ -141,13 +133,12 @@ struct RevisionLog: ~Copyable {
 
   /// Seals the tail and starts a new one with space for a record of `nextCapacity` bytes.
   mutating func sealTailSegment(nextCapacity: Int = 0) {
+    let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
     guard !segments[tail].isEmpty else {
-      let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
       segments[tail] = LogSegment(capacity: capacity)
       return
     }
     segmentIDs.append(segments[tail].seal())
-    let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
     segments.append(LogSegment(capacity: capacity))
     starts.append(nextOrdinal)
     bytes += LogSegment.headerBytes
@@ -160,7 +151,7 @@ struct RevisionLog: ~Copyable {
     segmentIDs.indices.filter { segments[$0].memory.file == nil }.map { segmentIDs[$0] }
   }
 
-  /// Returns false if the file does not match.
+  /// Switches a sealed segment to its mapped file. Returns false if the file does not match.
   mutating func mapSegment(_ position: Int, to file: any MappedFile) -> Bool {
     precondition(position < tail, "the tail is not in a file")
     guard segments[position].memory.hasSameContents(file), let memory = SegmentMemory(file) else {

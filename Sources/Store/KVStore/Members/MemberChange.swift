@@ -99,11 +99,7 @@ extension KeySpace {
   mutating func applyMemberChange(_ command: KVCommand) throws(KVError) {
     try authorize(.administrator, command.identity)
     let change: MemberChange
-    do throws(ProtobufError) {
-      change = try MemberChange(decoding: command.body)
-    } catch {
-      throw .malformed(error)
-    }
+    do { change = try MemberChange(decoding: command.body) } catch { throw .malformed(error) }
     switch change.decision {
     case .failure(let rejection): throw .member(rejection)
     case .success(let next):

@@ -27,16 +27,16 @@ extension KeySpace {
     defer { hub.enqueueUnsyncedStream(stream) }
     let watcher = hub.watchers[slot]
     if watcher.nextRevision < compacted { return endWatch(slot, .compacted(compacted)) }
-    var pass = WatchRecordBatch()
+    var batch = WatchRecordBatch()
     var events: [Range<Int>] = []
     var scanned = 0
     let start = output.buffer.count
-    let end = readUnsyncedEvents(watcher, &pass, &events, &scanned)
+    let end = readUnsyncedEvents(watcher, &batch, &events, &scanned)
     guard damagedSegment == nil else { return }
     hub.watchers[slot].nextRevision = end + 1
     if configuration.plantedBug.is(.lateWatcherSkips) { hub.watchers[slot].nextRevision += 1 }
     if !events.isEmpty {
-      writer.writeEvents(watcher, events, of: pass.encoded, revision: end, into: &output)
+      writer.writeEvents(watcher, events, of: batch.encoded, revision: end, into: &output)
       hub.watchers[slot].lastSent = now
     }
     budget.records -= max(1, scanned)
@@ -54,7 +54,7 @@ extension KeySpace {
 
   /// Reads an unsynced watcher's next events from the log. Returns the last revision read.
   private func readUnsyncedEvents(
-    _ watcher: Watcher, _ pass: inout WatchRecordBatch, _ events: inout [Range<Int>],
+    _ watcher: Watcher, _ batch: inout WatchRecordBatch, _ events: inout [Range<Int>],
     _ scanned: inout Int
   ) -> Int64 {
     var through = watcher.nextRevision - 1
@@ -65,15 +65,16 @@ extension KeySpace {
       while location.slot < segment.count {
         let record = segment.record(location.slot)
         if record.main > hub.position { return hub.position }
-        let isFull = scanned >= Self.catchUpRecordsMax || pass.encoded.count >= Self.catchUpBytesMax
+        let isFull =
+          scanned >= Self.catchUpRecordsMax || batch.encoded.count >= Self.catchUpBytesMax
         if record.main != through && isFull { return through }
         through = record.main
         location.slot += 1
         scanned += 1
         guard watcher.accepts(record), watcher.range.contains(record.key) else { continue }
-        let position = pass.add(record)
+        let position = batch.add(record)
         events.append(
-          pass.encodedEventRange(position, for: watcher, compacted: compacted, log: log))
+          batch.encodedEventRange(position, for: watcher, compacted: compacted, log: log))
       }
       location = (location.segment + 1, 0)
     }
@@ -89,20 +90,18 @@ extension KeySpace {
     let streams = [stream] + (0..<hub.queue.count).map { hub.queue[$0] }
     let participants = streams.flatMap { hub.unsyncedWatchers(of: $0, nextRevisionIn: revisions) }
     guard !participants.isEmpty else { return }
-    var pass = WatchRecordBatch()
-    let matchedRecords = readMatchingRecords(revisions, for: participants, into: &pass)
+    var batch = WatchRecordBatch()
+    let matchedRecords = readMatchingRecords(revisions, for: participants, into: &batch)
     budget.records -= participants.count
     var caughtUp: [Int] = []
     for (slot, records) in zip(participants, matchedRecords)
     where records.count < Self.sharedScanEventsMax {
       let watcher = hub.watchers[slot]
       if !records.isEmpty {
-        guard budget.bytes > 0, let events = encodeEvents(records, for: watcher, &pass, &budget)
-        else {
-          continue
-        }
+        guard budget.bytes > 0, let events = encodeEvents(records, for: watcher, &batch, &budget)
+        else { continue }
         writer.writeEvents(
-          watcher, events, of: pass.encoded, revision: revisions.upperBound, into: &output)
+          watcher, events, of: batch.encoded, revision: revisions.upperBound, into: &output)
         hub.watchers[slot].lastSent = now
       }
       hub.watchers[slot].nextRevision = revisions.upperBound + 1
@@ -111,15 +110,15 @@ extension KeySpace {
     hub.markSynced(unsynced: caughtUp)
   }
 
-  /// Returns, for each watcher, the positions of its records in the pass, up to
+  /// Returns, for each watcher, the positions of its records in the batch, up to
   /// `sharedScanEventsMax`.
   private func readMatchingRecords(
-    _ revisions: ClosedRange<Int64>, for participants: [Int], into pass: inout WatchRecordBatch
+    _ revisions: ClosedRange<Int64>, for participants: [Int], into batch: inout WatchRecordBatch
   ) -> [[Int]] {
     var ranges = IntervalTree<Int>()
     func keyBounds(of participant: Int) -> (start: Bytes, end: Bytes?) {
       let range = hub.watchers[participants[participant]].range
-      return (range.start, range.isSingle ? Bytes(joining: [range.start, Bytes([0])]) : range.end)
+      return (range.start, range.exclusiveEnd)
     }
     for participant in participants.indices {
       let (start, end) = keyBounds(of: participant)
@@ -137,7 +136,7 @@ extension KeySpace {
         matches.removeAll(keepingCapacity: true)
         ranges.collect(containing: record.key, into: &matches)
         guard !matches.isEmpty else { continue }
-        let position = pass.add(record)
+        let position = batch.add(record)
         for participant in matches where hub.watchers[participants[participant]].accepts(record) {
           matchedRecords[participant].append(position)
           guard matchedRecords[participant].count == Self.sharedScanEventsMax else { continue }
@@ -152,13 +151,13 @@ extension KeySpace {
 
   /// Returns a watcher's encoded events, or nil if they are too large for one response.
   private func encodeEvents(
-    _ records: [Int], for watcher: Watcher, _ pass: inout WatchRecordBatch,
+    _ records: [Int], for watcher: Watcher, _ batch: inout WatchRecordBatch,
     _ budget: inout WatchDeliveryBudget
   ) -> [Range<Int>]? {
     var events: [Range<Int>] = []
     var bytes = 0
     for position in records {
-      let event = pass.encodedEventRange(position, for: watcher, compacted: compacted, log: log)
+      let event = batch.encodedEventRange(position, for: watcher, compacted: compacted, log: log)
       events.append(event)
       bytes += event.count
       budget.bytes -= event.count

@@ -73,22 +73,17 @@ extension KeySpace {
     let range = KeyRange(
       key: request.key.isEmpty ? Bytes([0]) : request.key, rangeEnd: request.rangeEnd
     ).detached
+    func reject(_ reason: String) {
+      writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
+    }
     let grants: [Bytes]
     do throws(KVError) { grants = try authorizeWatch(range, identity) } catch {
-      let reason = cancelReason(error, for: identity)
-      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
+      return reject(cancelReason(error, for: identity))
     }
-    if request.startRevision < 0 {
-      let reason = KVError.compacted.status.text
-      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
-    }
-    if range.isEmpty {
-      let reason = "mvcc: watcher range is empty"
-      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
-    }
+    if request.startRevision < 0 { return reject(KVError.compacted.status.text) }
+    if range.isEmpty { return reject("mvcc: watcher range is empty") }
     guard let id = allocateWatchID(stream, request.watchID) else {
-      let reason = "mvcc: duplicate watch ID provided on the WatchStream"
-      return writer.writeRejected(stream, revision: revision, reason: reason, into: &output)
+      return reject("mvcc: duplicate watch ID provided on the WatchStream")
     }
     writer.writeCreated(stream, id, revision: revision, into: &output)
     if request.startRevision > 0 && request.startRevision < compacted {

@@ -37,7 +37,7 @@ extension KeySpace {
       hub.nextOrdinal = log.nextOrdinal
       return
     }
-    var pass = WatchRecordBatch()
+    var batch = WatchRecordBatch()
     var through = hub.position
     let start = output.buffer.count
     var scanned = 0
@@ -62,12 +62,12 @@ extension KeySpace {
         slots.removeAll(keepingCapacity: true)
         hub.collectMatchingWatchers(key, into: &slots)
         if !slots.isEmpty {
-          let position = pass.add(record)
+          let position = batch.add(record)
           for slot in slots where hub.watchers[slot].accepts(record) {
             if hub.streams[hub.watchers[slot].stream]?.isCongested == true {
               hub.markUnsynced(slot, from: record.main)
             } else {
-              pass.assignRecord(position, to: slot, of: &hub)
+              batch.assignRecord(position, to: slot, of: &hub)
               bytes += record.bodyLength
             }
           }
@@ -77,7 +77,7 @@ extension KeySpace {
       location = (location.segment + 1, 0)
     }
     hub.position = hub.nextOrdinal == log.nextOrdinal ? revision : through
-    sendEvents(&pass, now, writer, &output)
+    sendEvents(&batch, now, writer, &output)
     for slot in revoked where hub.watchers[slot].isOpen {
       endWatch(slot, .rejected(reason: KVError.permissionDenied.status.text))
     }
@@ -86,25 +86,23 @@ extension KeySpace {
   }
 
   private mutating func sendEvents(
-    _ pass: inout WatchRecordBatch, _ now: Instant, _ writer: WatchResponseWriter,
+    _ batch: inout WatchRecordBatch, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
     var events: [Range<Int>] = []
-    for slot in pass.touched {
+    for slot in batch.touched {
       let watcher = hub.watchers[slot]
       events.removeAll(keepingCapacity: true)
       var link = watcher.firstEvent
       while link >= 0 {
-        events.append(
-          pass.encodedEventRange(
-            pass.links[link].record, for: watcher, compacted: compacted,
-            log: log))
-        link = pass.links[link].next
+        let (record, next) = batch.links[link]
+        events.append(batch.encodedEventRange(record, for: watcher, compacted: compacted, log: log))
+        link = next
       }
       hub.watchers[slot].firstEvent = -1
       hub.watchers[slot].lastEvent = -1
       hub.watchers[slot].lastSent = now
-      writer.writeEvents(watcher, events, of: pass.encoded, revision: hub.position, into: &output)
+      writer.writeEvents(watcher, events, of: batch.encoded, revision: hub.position, into: &output)
     }
   }
 

@@ -9,14 +9,11 @@ public struct WatchOutput: Sendable {
     public let bytes: Range<Int>
   }
 
-  public var items: [EncodedResponse]
-  public var buffer: ByteBuffer
+  public var items: [EncodedResponse] = []
+  public var buffer = ByteBuffer()
   public internal(set) var eventCount = 0
 
-  public init() {
-    items = []
-    buffer = ByteBuffer()
-  }
+  public init() {}
 
   public mutating func removeAll() {
     items.removeAll(keepingCapacity: true)
@@ -46,7 +43,7 @@ struct Watcher {
   var grants: [Bytes] = []
   var lastSent: Instant
   /// The indexes in `WatchRecordBatch.links` of this watcher's first and last event in the current
-  /// pass, or -1.
+  /// batch, or -1.
   var firstEvent = -1
   var lastEvent = -1
 }
@@ -61,7 +58,7 @@ struct WatchStream {
   var isProgressRequested = false
   /// The slots of the unsynced watchers, oldest first.
   var unsynced = Deque<Int>()
-  /// Whether the stream is in the hub's catch-up queue.
+  /// Whether the stream is in `WatcherRegistry.queue`, waiting to catch up.
   var isQueued = false
   /// The IDs of watches that a compaction ended. etcd still responds when the client cancels them.
   var compacted: Set<Int64> = []
@@ -118,14 +115,8 @@ struct WatcherRegistry {
   var count: Int { watchers.count - free.count }
 
   mutating func add(_ watcher: Watcher) -> Int {
-    let slot: Int
-    if let reused = free.popLast() {
-      slot = reused
-      watchers[slot] = watcher
-    } else {
-      slot = watchers.count
-      watchers.append(watcher)
-    }
+    let slot = free.popLast() ?? watchers.count
+    if slot < watchers.count { watchers[slot] = watcher } else { watchers.append(watcher) }
     streams[watcher.stream, default: WatchStream()].slots[watcher.id] = slot
     for grant in watcher.grants { grants[grant, default: []].append(slot) }
     if watcher.wantsProgress { progressCount += 1 }

@@ -11,8 +11,7 @@ extension StoreCommand {
   private static let roleAdd = StoreCommand(
     "role", "add", operands: "NAME", summary: "Add a role."
   ) { (values, session) async throws(CommandFailure) in
-    try values.requireOperands(1, "role add command requires role name as its argument")
-    let name = values.operands[0]
+    let name = try values.requireOneOperand("role add command requires role name as its argument")
     let response = try await session.send(AuthRoleAddRequest(name: name))
     try session.show(FormattedResponse(response, response.header, "Role \(name) created"))
   }
@@ -20,8 +19,8 @@ extension StoreCommand {
   private static let roleDelete = StoreCommand(
     "role", "delete", operands: "NAME", summary: "Delete a role."
   ) { (values, session) async throws(CommandFailure) in
-    try values.requireOperands(1, "role delete command requires role name as its argument")
-    let name = values.operands[0]
+    let name = try values.requireOneOperand(
+      "role delete command requires role name as its argument")
     let response = try await session.send(AuthRoleDeleteRequest(role: name))
     try session.show(FormattedResponse(response, response.header, "Role \(name) deleted"))
   }

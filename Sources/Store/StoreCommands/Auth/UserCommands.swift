@@ -37,8 +37,8 @@ extension StoreCommand {
   private static let userDelete = StoreCommand(
     "user", "delete", operands: "NAME", summary: "Delete a user."
   ) { (values, session) async throws(CommandFailure) in
-    try values.requireOperands(1, "user delete command requires user name as its argument")
-    let name = values.operands[0]
+    let name = try values.requireOneOperand(
+      "user delete command requires user name as its argument")
     let response = try await session.send(AuthUserDeleteRequest(name: name))
     try session.show(FormattedResponse(response, response.header, "User \(name) deleted"))
   }
@@ -47,8 +47,7 @@ extension StoreCommand {
     "user", "get", operands: "NAME", summary: "Print the roles of a user.",
     flags: { $0.declare("detail", .boolean, help: "also print the permissions of each role") }
   ) { (values, session) async throws(CommandFailure) in
-    try values.requireOperands(1, "user get command requires user name as its argument")
-    let name = values.operands[0]
+    let name = try values.requireOneOperand("user get command requires user name as its argument")
     let response = try await session.send(AuthUserGetRequest(name: name))
     guard values.boolean("detail") else {
       let roles = (["Roles:"] + response.roles).joined(separator: " ")
@@ -78,8 +77,8 @@ extension StoreCommand {
     "user", "passwd", operands: "NAME", summary: "Change the password of a user.",
     flags: declareInteractiveFlag
   ) { (values, session) async throws(CommandFailure) in
-    try values.requireOperands(1, "user passwd command requires user name as its argument")
-    let name = values.operands[0]
+    let name = try values.requireOneOperand(
+      "user passwd command requires user name as its argument")
     let password = try readNewPassword(of: name, values, session.console)
     let response = try await session.send(
       AuthUserChangePasswordRequest(name: name, password: password))

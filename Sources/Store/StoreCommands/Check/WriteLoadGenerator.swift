@@ -70,7 +70,7 @@ struct WriteLoadGenerator: Sendable {
     return clients
   }
 
-  /// Returns early if the task is cancelled.
+  /// Sends all puts and returns their statistics. Returns early if the task is cancelled.
   func run(on clients: [StoreClient]) async -> Statistics {
     let start = ContinuousClock.now
     return await withTaskGroup(of: Statistics.self) { group in

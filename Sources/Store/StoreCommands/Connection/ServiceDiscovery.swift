@@ -19,9 +19,7 @@ struct ServiceDiscovery {
     guard let domain = DomainName(values.text("discovery-srv")),
       let secure = DomainName("_etcd-client-ssl\(suffix)._tcp", in: domain),
       let plain = DomainName("_etcd-client\(suffix)._tcp", in: domain)
-    else {
-      throw CommandFailure(.badArguments, "--discovery-srv is not a valid domain name")
-    }
+    else { throw CommandFailure(.badArguments, "--discovery-srv is not a valid domain name") }
     self.domain = domain
     services = [("https", secure), ("http", plain)]
     isInsecureAllowed = values.boolean("insecure-discovery")

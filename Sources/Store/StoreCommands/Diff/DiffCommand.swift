@@ -17,8 +17,8 @@ extension StoreCommand {
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
     if case .prefixes(let desired, let actual, _) = target {
-      let reconciler = try await session.withClient { (client) async throws(StoreError) in
-        try await client.findReconciler(desired: desired, actual: actual)
+      let reconciler = try await session.withClient {
+        try await $0.findReconciler(desired: desired, actual: actual)
       }
       if let reconciler, reconciler.actual != actual {
         throw CommandFailure(
@@ -70,11 +70,7 @@ private struct DiffSession {
       return console.write(Bytes(printer.text(updates.map(\.row), at: revision)))
     }
     printUpdates(updates)
-    do {
-      try await watchWithRecovery(after: revision)
-    } catch {
-      throw CommandFailure(error)
-    }
+    do { try await watchWithRecovery(after: revision) } catch { throw CommandFailure(error) }
   }
 
   private mutating func printUpdates(_ updates: [DiffState.Update]) {
@@ -83,9 +79,9 @@ private struct DiffSession {
 
   // MARK: - Reading
 
-  private func readInitialState() async throws(CommandFailure) -> (
-    entries: [KeyValue], revision: Int64
-  ) {
+  private typealias Listing = (entries: [KeyValue], revision: Int64)
+
+  private func readInitialState() async throws(CommandFailure) -> Listing {
     let unknown: Bytes
     do throws(StoreError) {
       let result = try await readAllPrefixes()
@@ -102,8 +98,7 @@ private struct DiffSession {
   }
 
   /// Reads all prefixes in pages, at the revision of the first response.
-  private func readAllPrefixes() async throws(StoreError) -> (entries: [KeyValue], revision: Int64)
-  {
+  private func readAllPrefixes() async throws(StoreError) -> Listing {
     var entries: [KeyValue] = []
     var revision: Int64 = 0
     for prefix in state.target.prefixes {
@@ -170,8 +165,7 @@ private struct DiffSession {
         printUpdates(state.apply(changes))
         continue
       }
-      // In batch mode, desired keys are not read again, because they have no individual actual
-      // keys.
+      // In batch mode, input keys are not read again, because they have no individual output keys.
       let isInput = { [target = state.target] (key: Bytes) in
         target.isBatch && key.hasPrefix(target.prefixes[0])
       }

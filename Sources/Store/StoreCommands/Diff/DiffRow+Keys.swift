@@ -25,7 +25,8 @@ extension DiffRow {
     }
   }
 
-  /// Compares the keys of `keelson reconcile`, whose marker records the result of its last run.
+  /// Compares the keys of `keelson reconcile`, whose status key (`marker`) holds the program's last
+  /// result.
   init(key id: Bytes, desired: KeyValue?, actual: KeyValue?, marker: KeyValue?) {
     self.init(key: id, desired: desired, actual: actual)
     let revision = desired?.modRevision ?? 0
@@ -34,7 +35,7 @@ extension DiffRow {
     }
   }
 
-  /// Compares all desired keys of `keelson reconcile --batch` with its only actual key.
+  /// Compares all input keys of `keelson reconcile --batch` with its only output key.
   init(batch inputs: [KeyValue], under prefix: Bytes, actual: KeyValue?, marker: KeyValue?) {
     let newest = inputs.map(\.modRevision).max() ?? 0
     let summary = Bytes(inputs.count == 1 ? "1 key" : "\(inputs.count) keys")

@@ -9,12 +9,12 @@ struct DiffRow: Hashable, Sendable {
   /// The suffix of the row's keys, such as a pod's UID. It is unique within a kind.
   var id: Bytes
   var name: String
-  /// A summary of each side, or nil if the side has no key.
+  /// Summaries of the desired and the actual value. Each is nil if its key does not exist.
   var desired: String?
   var actual: String?
-  /// Empty if the actual side matches the desired side.
+  /// How the actual state differs from the desired state; empty if they match.
   var difference = ""
-  /// Whether the process that wrote the actual side no longer runs.
+  /// Whether the node agent or proxy that reported the actual state is no longer running.
   var isStale = false
   /// Additional fields that appear only in JSON output.
   var details = JSONObject()

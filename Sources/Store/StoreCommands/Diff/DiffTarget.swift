@@ -52,7 +52,7 @@ enum DiffTarget: Hashable, Sendable {
     }
   }
 
-  /// Whether the reconciler is in batch mode, where all desired keys map to one actual key.
+  /// Whether the reconciler is in batch mode, where all input keys map to one output key.
   var isBatch: Bool {
     if case .prefixes(_, _, let reconciler) = self { reconciler?.isBatch == true } else { false }
   }

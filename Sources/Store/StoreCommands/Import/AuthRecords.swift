@@ -68,8 +68,7 @@ struct AuthRecords {
   ) async throws(CommandFailure) -> ImportStoreClient {
     var failure = CommandFailure(.badArguments, "no endpoints")
     for endpoint in configuration.endpoints {
-      var single = configuration
-      single.endpoints = [endpoint]
+      let single = configuration.withOnly(endpoint: endpoint)
       do throws(CommandFailure) {
         let member = ImportStoreClient("etcd", try session.makeClient(single))
         _ = try await member.latestRevision()

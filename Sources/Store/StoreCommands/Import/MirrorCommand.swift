@@ -107,14 +107,12 @@ struct MirrorTransactionBuilder {
         transactions.append(TxnRequest())
         bytes = kv.encodedLength
       }
-      let key = Bytes(joining: [
-        destinationPrefix, kv.key.dropFirst(min(prefix.count, kv.key.count)),
-      ])
-      transactions[transactions.count - 1].success.append(
-        RequestOp(
-          request: event.type == .delete
-            ? .deleteRange(DeleteRangeRequest(key: key))
-            : .put(PutRequest(key: key, value: kv.value))))
+      let suffix = kv.key.dropFirst(min(prefix.count, kv.key.count))
+      let key = Bytes(joining: [destinationPrefix, suffix])
+      let request: RequestOp.Request =
+        event.type == .delete
+        ? .deleteRange(DeleteRangeRequest(key: key)) : .put(PutRequest(key: key, value: kv.value))
+      transactions[transactions.count - 1].success.append(RequestOp(request: request))
       previous = kv
     }
     return transactions
@@ -142,9 +140,7 @@ private final class StoreMirror {
     request.progressNotify = true
     // Send an empty transaction, so that an unreachable destination is reported now instead of at
     // the first change.
-    _ = try await destination.call { (client) async throws(StoreError) in
-      try await client.txn(TxnRequest())
-    }
+    _ = try await destination.call { try await $0.txn(TxnRequest()) }
     let current = try await source.latestRevision(reading: request.key)
     if revision <= 1 {
       try await source.readPages(of: plan.prefix, at: current) {
@@ -154,18 +150,14 @@ private final class StoreMirror {
       request.startRevision = current + 1
     }
     var batches = source.client.watch(request).makeAsyncIterator()
-    while let batch = try await source.call({ (_) async throws(StoreError) in
-      try await batches.next()
-    }) {
+    while let batch = try await source.call({ _ in try await batches.next() }) {
       try await apply(plan.transactions(for: batch.events))
     }
   }
 
   private func apply(_ transactions: [TxnRequest]) async throws(CommandFailure) {
     for transaction in transactions {
-      _ = try await destination.call { (client) async throws(StoreError) in
-        try await client.txn(transaction)
-      }
+      _ = try await destination.call { try await $0.txn(transaction) }
       count += transaction.success.count
     }
   }

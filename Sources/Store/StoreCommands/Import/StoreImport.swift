@@ -29,7 +29,7 @@ struct StoreImport {
   /// The number of ticks for which etcd must have no writes before the cut-over.
   private static let requiredIdleTicks = 10
 
-  private enum Input: Sendable {
+  private enum ImportEvent: Sendable {
     case events([Event])
     case enter
     case endOfInput
@@ -75,9 +75,7 @@ struct StoreImport {
   /// Fails if the target cannot store users, and warns if it is less protected than etcd.
   private func checkTarget(accepts auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
-    let status = try await target.call { (client) async throws(StoreError) in
-      try await client.sendAuthRequest(AuthStatusRequest())
-    }
+    let status = try await target.call { try await $0.sendAuthRequest(AuthStatusRequest()) }
     guard auth.isEnabled, !status.enabled else { return }
     console.writeError(
       Bytes(
@@ -87,9 +85,7 @@ struct StoreImport {
 
   private func copyUsers(_ auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
-    let existing = try await target.call { (client) async throws(StoreError) in
-      try await auth.add(to: client)
-    }
+    let existing = try await target.call { try await auth.add(to: $0) }
     printLine("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
     for name in existing {
       printLine(
@@ -134,7 +130,7 @@ struct StoreImport {
 
   /// Applies etcd's changes until the cut-over is requested and etcd is idle.
   private mutating func applyChangesUntilCutover(waitsForEnter: Bool) async throws(CommandFailure) {
-    let (inputs, sink) = AsyncStream<Input>.makeStream()
+    let (inputs, sink) = AsyncStream<ImportEvent>.makeStream()
     let inputTask = Task { [source, console, revision] in
       await Self.forwardInputs(sink, from: source, after: revision, waitsForEnter ? console : nil)
     }
@@ -169,7 +165,8 @@ struct StoreImport {
   }
 
   private static func forwardInputs(
-    _ sink: AsyncStream<Input>.Continuation, from source: ImportStoreClient, after revision: Int64,
+    _ sink: AsyncStream<ImportEvent>.Continuation, from source: ImportStoreClient,
+    after revision: Int64,
     _ console: CommandConsole?
   ) async {
     let request = WatchCreateRequest(
@@ -197,14 +194,10 @@ struct StoreImport {
 
   /// Copies etcd's leases with their remaining TTLs, and returns their number.
   private mutating func copyLeases() async throws(CommandFailure) -> Int {
-    let listed = try await source.call { (client) async throws(StoreError) in
-      try await client.leases()
-    }
+    let listed = try await source.call { try await $0.leases() }
     var leases: [LeaseTimeToLiveResponse] = []
     for lease in listed.leases {
-      var remaining = try await source.call { (client) async throws(StoreError) in
-        try await client.leaseTimeToLive(id: lease.id)
-      }
+      var remaining = try await source.call { try await $0.leaseTimeToLive(id: lease.id) }
       guard remaining.ttl >= 0 else { continue }
       // Add one second, because etcd rounds the remaining TTL down and no lease may expire early.
       (remaining.header, remaining.ttl) = (nil, min(remaining.ttl + 1, remaining.grantedTTL))
@@ -231,9 +224,7 @@ struct StoreImport {
   }
 
   private mutating func apply(_ request: ImportRequest) async throws(CommandFailure) {
-    let response = try await target.call { (client) async throws(StoreError) in
-      try await client.applyImport(request)
-    }
+    let response = try await target.call { try await $0.applyImport(request) }
     (changes, revision) = (response.changes, response.header?.revision ?? 0)
   }
 }

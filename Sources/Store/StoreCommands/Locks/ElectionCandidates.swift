@@ -6,7 +6,7 @@ struct ElectionCandidates {
   private var candidates: [Bytes: KeyValue] = [:]
   private var leader: KeyValue?
 
-  /// Returns the leader if it has changed.
+  /// Replaces all candidates, and returns the leader if it has changed.
   mutating func replace(with keys: [KeyValue]) -> KeyValue? {
     candidates = Dictionary(keys.map { ($0.key, $0) }) { first, _ in first }
     return leaderIfChanged()

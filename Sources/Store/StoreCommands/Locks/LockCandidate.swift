@@ -11,8 +11,8 @@ package struct LockCandidate: Sendable {
   let lease: Int64
   package let key: Bytes
   private let prefix: Bytes
-  /// A signal for `acquire`: the stream has no elements, and finishes when the lease is first
-  /// renewed.
+  /// A stream without elements that finishes when the lease is first renewed. `acquire` waits for
+  /// it.
   private let firstRenewal = AsyncStream<Void>.makeStream()
 
   package init(name: String, lease: Int64, client: StoreClient) {

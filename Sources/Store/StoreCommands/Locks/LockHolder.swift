@@ -26,7 +26,7 @@ struct LockHolder {
   /// terminal it does not, because a background group cannot read from it.
   private let hasOwnGroup = !StandardStream.input.isTerminal
 
-  private enum Input: Sendable {
+  private enum LockEvent: Sendable {
     case acquired(RangeResponse)
     case failed(StoreError)
     case signal(Signal)
@@ -34,7 +34,7 @@ struct LockHolder {
   }
 
   func run() async throws(CommandFailure) {
-    let (inputs, sink) = AsyncStream<Input>.makeStream()
+    let (inputs, sink) = AsyncStream<LockEvent>.makeStream()
     try session.onStopSignal { sink.yield(.signal($0)) }
     let client = try session.makeClient()
     let lease: Int64
@@ -61,7 +61,7 @@ struct LockHolder {
   }
 
   private static func keepLeaseAlive(
-    _ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation
+    _ candidate: LockCandidate, _ sink: AsyncStream<LockEvent>.Continuation
   ) async {
     do throws(StoreError) { try await candidate.keepLeaseAlive() } catch {
       sink.yield(.failed(error))
@@ -69,7 +69,7 @@ struct LockHolder {
   }
 
   private static func acquireAndHoldLock(
-    _ candidate: LockCandidate, _ value: Bytes, _ sink: AsyncStream<Input>.Continuation
+    _ candidate: LockCandidate, _ value: Bytes, _ sink: AsyncStream<LockEvent>.Continuation
   ) async {
     do throws(StoreError) {
       let held = try await candidate.acquire(value: value)
@@ -82,7 +82,7 @@ struct LockHolder {
   }
 
   private func processInputs(
-    _ inputs: AsyncStream<Input>, _ sink: AsyncStream<Input>.Continuation
+    _ inputs: AsyncStream<LockEvent>, _ sink: AsyncStream<LockEvent>.Continuation
   ) async throws(CommandFailure) {
     var isHeld = false
     var child: Process?
@@ -121,7 +121,7 @@ struct LockHolder {
   }
 
   private func startProgram(
-    _ held: RangeResponse, _ sink: AsyncStream<Input>.Continuation
+    _ held: RangeResponse, _ sink: AsyncStream<LockEvent>.Continuation
   ) throws(CommandFailure) -> Process {
     var environment = session.console.environment
     guard

@@ -8,7 +8,7 @@ import StoreServerCore
 struct BackupChecksums {
   private var digests: [RequestOrigin: Digest] = [:]
 
-  /// Adds a SnapshotResponse from the core to the checksum.
+  /// Adds a SnapshotResponse to the checksum of its stream.
   mutating func addMessage(_ message: Bytes, to origin: RequestOrigin) {
     let digest = digests[origin] ?? Digest(.sha256)
     digests[origin] = digest
@@ -21,9 +21,6 @@ struct BackupChecksums {
 
   /// Stops tracking a backup and returns its checksum message. Returns nil for other calls.
   @discardableResult mutating func finish(_ origin: RequestOrigin) -> Bytes? {
-    guard let digest = digests.removeValue(forKey: origin) else { return nil }
-    var response = SnapshotResponse()
-    response.blob = digest.finish()
-    return response.encoded
+    digests.removeValue(forKey: origin).map { SnapshotResponse(blob: $0.finish()).encoded }
   }
 }

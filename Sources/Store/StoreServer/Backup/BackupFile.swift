@@ -74,18 +74,10 @@ public final class BackupFile {
   }
 
   func restoredKeySpace(of reader: BoltReader) throws(RestoreError) -> KeySpace {
-    do throws(BackupError) {
-      return try KeySpace.restored(from: reader)
-    } catch {
-      throw .backup(path, error)
-    }
+    do { return try KeySpace.restored(from: reader) } catch { throw .backup(path, error) }
   }
 
   func statusHash(of reader: BoltReader) throws(RestoreError) -> UInt32 {
-    do throws(BackupError) {
-      return try reader.statusHash()
-    } catch {
-      throw .backup(path, error)
-    }
+    do { return try reader.statusHash() } catch { throw .backup(path, error) }
   }
 }

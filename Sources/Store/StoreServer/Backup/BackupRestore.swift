@@ -220,21 +220,13 @@ public struct BackupRestore {
 
   private func wrappingErrno<Value>(_ body: () throws(Errno) -> Value) throws(RestoreError) -> Value
   {
-    do {
-      return try body()
-    } catch {
-      throw .system(directory, error)
-    }
+    do { return try body() } catch { throw .system(directory, error) }
   }
 
   private func wrappingStartError<Value>(_ body: () throws(StartError) -> Value)
     throws(RestoreError) -> Value
   {
-    do {
-      return try body()
-    } catch {
-      throw .start(description: error.description)
-    }
+    do { return try body() } catch { throw .start(description: error.description) }
   }
 }
 

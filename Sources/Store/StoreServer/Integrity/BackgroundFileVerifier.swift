@@ -9,6 +9,7 @@ import StoreServerCore
 /// pass, which verifies the checksums of all files. Files are opened by name, because the member's
 /// own descriptors and mappings still work after a file has been deleted or replaced.
 final class BackgroundFileVerifier {
+  /// Damage that was found in the data directory.
   enum Finding: Sendable {
     case damaged(FilePath)
     /// The file `member` or `peers` does not have the expected content.
@@ -53,11 +54,8 @@ final class BackgroundFileVerifier {
     }
     let identityFiles = clusterIdentity.files
     isBusy = true
-    let work: @Sendable () -> [Finding] = { [directory, checks] in
+    loop.offload(to: workers) { [directory, checks] in
       BackgroundFileVerifier.verify(checks, and: identityFiles, in: directory)
-    }
-    loop.offload(to: workers) {
-      work()
     } completion: { [self] findings in
       isBusy = false
       for finding in findings { report(finding) }

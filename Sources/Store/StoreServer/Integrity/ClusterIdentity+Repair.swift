@@ -60,12 +60,7 @@ extension ClusterIdentity {
     let path = "\(directory)/\(name)"
     let found = Result { () throws(Errno) in try Files.read(path) }
     guard let content = files[name], found != .success(content) else { return }
-    logger.error(
-      "automatically repairing a damaged or missing membership file", ["file": path])
-    do throws(Errno) {
-      try Files.replace(path, with: content)
-    } catch {
-      throw .dataDirectory(directory, error)
-    }
+    logger.error("automatically repairing a damaged or missing membership file", ["file": path])
+    do { try Files.replace(path, with: content) } catch { throw .dataDirectory(directory, error) }
   }
 }

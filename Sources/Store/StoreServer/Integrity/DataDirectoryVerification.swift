@@ -23,7 +23,7 @@ public struct DataDirectoryVerification: Sendable {
     return flags
   }()
 
-  /// Blocks.
+  /// Verifies the data directory at `path`. Blocks until it is done.
   public init(_ path: String, _ values: FlagValues) {
     do throws(StartError) {
       guard !Files.exists(path + "/member/snap") else { throw .etcdDataDirectory(path) }

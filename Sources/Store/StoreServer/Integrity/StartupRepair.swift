@@ -28,10 +28,8 @@ final class StartupRepair {
     _ configuration: StoreConfiguration, _ memberConfiguration: MemberConfiguration,
     _ clusterIdentity: ClusterIdentity, transport: PeerTransport, disk: any Disk
   ) {
-    (self.configuration, self.memberConfiguration, self.clusterIdentity) = (
-      configuration, memberConfiguration, clusterIdentity
-    )
-    (self.transport, self.disk) = (transport, disk)
+    (self.configuration, self.memberConfiguration) = (configuration, memberConfiguration)
+    (self.clusterIdentity, self.transport, self.disk) = (clusterIdentity, transport, disk)
   }
 
   private var directory: String { configuration.dataDirectory }
@@ -60,11 +58,11 @@ final class StartupRepair {
       guard failure.damagedPart == .log else { throw .member(failure, directory: directory) }
     }
     transport.close()
-    // Write the rebuild marker only after the cluster has replaced this member. Until then, an
-    // operator can still restore the damaged file by hand.
+    // Mark the directory for a rebuild only after the cluster has replaced this member. Until then,
+    // an operator can still restore the damaged file by hand.
     _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity)
       .determineIdentity(transport.channelSettings, loop: transport.loop)
-    try saveClusterIdentity(named: MemberRebuild.marker)
+    try clusterIdentity.save(in: directory, named: MemberRebuild.marker)
     return isCancelled ? .exit(code: 0) : .rebuild
   }
 
@@ -128,13 +126,7 @@ final class StartupRepair {
     } catch {
       throw .member(error, directory: directory)
     }
-    try saveClusterIdentity(named: "peers")
-  }
-
-  private func saveClusterIdentity(named name: String) throws(StartError) {
-    do throws(Errno) { try clusterIdentity.write(in: directory, named: name) } catch {
-      throw .dataDirectory(directory, error)
-    }
+    try clusterIdentity.save(in: directory)
   }
 }
 

@@ -6,7 +6,7 @@ import Transport
 
 /// A connection from a peer, which sends a `PeerHandshake` and then frames.
 final class IncomingPeerConnection: ChannelDelegate {
-  /// The peer's ID, or nil until its hello is accepted.
+  /// The peer's ID, or nil until its handshake is accepted.
   private(set) var peer: NodeID?
   private let connectionID: UInt64
   private unowned let transport: PeerTransport
@@ -108,7 +108,6 @@ final class IncomingPeerConnection: ChannelDelegate {
   }
 
   private func cancelTimer() {
-    if let timer { transport.loop.cancel(timer) }
-    timer = nil
+    if let timer = timer.take() { transport.loop.cancel(timer) }
   }
 }

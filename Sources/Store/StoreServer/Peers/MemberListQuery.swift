@@ -8,7 +8,7 @@ import Transport
 
 /// Requests the member list from one member, for a process that has no member ID yet.
 ///
-///     hello without an ID --> the member's hello, the member list, connection closed
+///     handshake without an ID --> the member's handshake, the member list, connection closed
 final class MemberListQuery: ChannelDelegate {
   struct Response {
     let cluster: UInt64

@@ -14,7 +14,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
   private var urls: [MemberURL]
   private let workers: WorkerPool
   private unowned let transport: PeerTransport
-  private var state = State.waiting(nil)
+  private var state = Phase.waiting(nil)
   private var reader = PeerFrameReader()
   private var scratch = ByteBuffer()
   private var nextURL = 0
@@ -32,7 +32,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
   /// lost and cause a timeout.
   private var buffered: (frames: [[Bytes]], byteCount: Int)?
 
-  private enum State {
+  private enum Phase {
     /// Waiting for the redial timer, or for `dial` if there is no timer.
     case waiting(LoopTimer?)
     case resolving
@@ -52,7 +52,8 @@ final class OutgoingPeerConnection: ChannelDelegate {
     self.transport = transport
   }
 
-  /// An established connection is kept, because the peer may not have moved yet.
+  /// Updates the peer's name and URLs. An established connection is kept, because the peer may not
+  /// have moved yet.
   func update(name: String, urls: [MemberURL]) {
     self.name = name
     guard urls != self.urls else { return }
@@ -61,10 +62,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
     dialNow()
   }
 
-  var isConnected: Bool {
-    if case .connected = state { return true }
-    return false
-  }
+  var isConnected: Bool { if case .connected = state { true } else { false } }
 
   var acceptsFrames: Bool { isConnected || buffered != nil }
 
@@ -73,9 +71,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
     guard case .connected(let channel) = state else {
       guard let bufferedBytes = buffered?.byteCount,
         bufferedBytes + count <= PeerTransport.TransportLimits.bufferedBytesMax
-      else {
-        return
-      }
+      else { return }
       buffered?.frames.append(frame)
       buffered?.byteCount += count
       return
@@ -93,8 +89,8 @@ final class OutgoingPeerConnection: ChannelDelegate {
     channel.write(&scratch)
     for chunk in frame { channel.write(chunk) }
     // Send the buffered frames directly after the connection's first frame, which must be this
-    // member's disk watermark. They must precede newer frames, because forwarded writes that arrive
-    // out of order are treated as duplicates.
+    // member's `DiskWatermark`. They must precede newer frames, because forwarded writes that
+    // arrive out of order are treated as duplicates.
     buffered.take()?.frames.forEach(send)
   }
 
@@ -152,9 +148,8 @@ final class OutgoingPeerConnection: ChannelDelegate {
     state = .resolving
     let (host, port) = (url.host, url.port)
     transport.loop.offload(to: workers) {
-      OutgoingPeerConnection.resolve(host, port)
-    } completion: {
-      [self] outcome in
+      Result { () throws(ResolveError) in try HostNameResolver.resolve(host, port: port) }
+    } completion: { [self] outcome in
       guard case .resolving = state else { return }
       switch outcome {
       case .success(let addresses):
@@ -162,16 +157,6 @@ final class OutgoingPeerConnection: ChannelDelegate {
         connect(to: addresses[max(0, nextURL - 1) / urls.count % addresses.count], url)
       case .failure(let error): scheduleRedial(because: "cannot resolve \(host): \(error)")
       }
-    }
-  }
-
-  private static func resolve(
-    _ host: String, _ port: UInt16
-  ) -> Result<[SocketAddress], ResolveError> {
-    do throws(ResolveError) {
-      return .success(try HostNameResolver.resolve(host, port: port))
-    } catch {
-      return .failure(error)
     }
   }
 
@@ -243,12 +228,13 @@ final class OutgoingPeerConnection: ChannelDelegate {
 
   private func handleHelloResponse(_ response: PeerHandshake, on channel: Channel) {
     cancelHandshakeTimer()
+    let wrongMember =
+      "member \(response.from) responded at this peer's address instead of the expected "
+      + "member; check the peer URLs with 'keelson store member list'"
     switch response.verdict {
     case .accepted:
       guard response.cluster == transport.cluster, response.from == peer else {
-        logFailure(
-          "member \(response.from) responded at this peer's address instead of the expected "
-            + "member; check the peer URLs with 'keelson store member list'")
+        logFailure(wrongMember)
         return channel.abort()
       }
       state = .connected(channel)
@@ -266,9 +252,7 @@ final class OutgoingPeerConnection: ChannelDelegate {
           + "--initial-cluster-token on both members")
       channel.close()
     case .otherMember:
-      logFailure(
-        "member \(response.from) responded at this peer's address instead of the expected "
-          + "member; check the peer URLs with 'keelson store member list'")
+      logFailure(wrongMember)
       channel.close()
     case .unknownMember:
       logFailure(
@@ -302,7 +286,6 @@ final class OutgoingPeerConnection: ChannelDelegate {
   }
 
   private func cancelHandshakeTimer() {
-    if let handshakeTimer { transport.loop.cancel(handshakeTimer) }
-    handshakeTimer = nil
+    if let timer = handshakeTimer.take() { transport.loop.cancel(timer) }
   }
 }

@@ -84,11 +84,8 @@ public struct PeerFrameReader: Sendable {
   private static func verifiedPayload(of frame: Bytes) throws(PeerFramingError) -> Bytes {
     let payload = frame.dropFirst(PeerFraming.headerBytes)
     let expected = littleEndianInteger(frame, at: 4)
-    var checksum = CRC32C()
-    checksum.update(payload)
-    guard checksum.value == expected else {
-      throw .checksumMismatch(expected: expected, actual: checksum.value)
-    }
+    let actual = CRC32C.checksum(payload)
+    guard actual == expected else { throw .checksumMismatch(expected: expected, actual: actual) }
     return payload
   }
 

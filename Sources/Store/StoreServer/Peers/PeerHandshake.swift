@@ -29,8 +29,8 @@ public struct PeerHandshake: Equatable, Sendable {
     self.verdict = verdict
   }
 
-  /// Returns the hello of a process that is not a member yet, or that requests a replacement for
-  /// its former member ID. The response is followed by the member list.
+  /// Returns the handshake of a process that is not a member yet, or that requests a replacement
+  /// for its former member ID. The response is followed by the member list.
   static func memberListQuery(replacing former: MemberIdentity?) -> PeerHandshake {
     PeerHandshake(cluster: former?.cluster ?? 0, from: former?.member ?? NodeID(0), to: NodeID(0))
   }
@@ -68,10 +68,8 @@ public struct PeerHandshake: Equatable, Sendable {
       cluster = try reader.readInteger(littleEndian: UInt64.self)
       from = NodeID(try reader.readInteger(littleEndian: UInt64.self))
       to = NodeID(try reader.readInteger(littleEndian: UInt64.self))
-    } catch let error as PeerFramingError {
-      throw error
     } catch {
-      throw .malformedHello
+      throw error as? PeerFramingError ?? .malformedHello
     }
   }
 

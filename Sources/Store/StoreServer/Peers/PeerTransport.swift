@@ -42,7 +42,7 @@ package final class PeerTransport: Network {
   private let acceptSettings: ChannelSettings
   private var outgoing: [NodeID: OutgoingPeerConnection] = [:]
   private var listeners: [TCPListener] = []
-  /// The accepted connections by ID, including those that have not sent a hello.
+  /// The accepted connections by ID, including those that have not sent a handshake.
   private var incoming: [UInt64: IncomingPeerConnection] = [:]
   private var nextIncoming: UInt64 = 1
   private(set) weak var delegate: (any PeerTransportDelegate)?
@@ -60,7 +60,7 @@ package final class PeerTransport: Network {
     static let redialMax = Duration.seconds(1)
     /// The time without read progress after which a peer is redialed.
     static let stallTimeout = Duration.seconds(5)
-    /// The limit on accepted connections that have not sent a hello.
+    /// The limit on accepted connections that have not sent a handshake.
     static let unidentifiedMax = 48
   }
 
@@ -182,8 +182,8 @@ package final class PeerTransport: Network {
   private func accept(
     _ socket: consuming Socket, from address: SocketAddress, settings: ChannelSettings
   ) {
-    // Members send their hello immediately, so close the oldest connection that has sent none. This
-    // keeps idle clients from blocking members.
+    // Members send their handshake immediately, so close the oldest connection that has sent none.
+    // This keeps idle clients from blocking members.
     let unidentified = incoming.filter { $0.value.peer == nil }.keys
     if unidentified.count >= TransportLimits.unidentifiedMax, let oldest = unidentified.min() {
       incoming.removeValue(forKey: oldest)?.close()
@@ -201,8 +201,8 @@ package final class PeerTransport: Network {
 
   // MARK: - From incoming connections
 
-  /// Returns the verdict on a hello. Closes an accepted peer's older connection, which must be dead
-  /// if the peer dials again.
+  /// Decides whether to accept a peer's handshake. Closes an accepted peer's older connection,
+  /// which must be dead if the peer dials again.
   func evaluateHandshake(_ hello: PeerHandshake, on connectionID: UInt64) -> PeerHandshake.Verdict {
     let verdict = hello.computeVerdict(
       by: local, of: cluster, members: Array(outgoing.keys), removed: removedMembers)

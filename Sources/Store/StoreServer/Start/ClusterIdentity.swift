@@ -19,8 +19,7 @@ struct ClusterIdentity: Equatable {
   var token = ""
   var memberList: MemberList
 
-  private static let magic: Bytes = "KEELPRS\n"
-  private static let version: UInt32 = 1
+  private static let header = ChecksumHeader(magic: "KEELPRS\n", version: 1)
 }
 
 extension ClusterIdentity {
@@ -88,26 +87,23 @@ extension ClusterIdentity {
     try Files.replace("\(directory)/\(name)", with: encoded)
   }
 
+  /// Like `write`, but throws the error that stops a member from starting.
+  func save(in directory: String, named name: String = "peers") throws(StartError) {
+    do { try write(in: directory, named: name) } catch { throw .dataDirectory(directory, error) }
+  }
+
   var encoded: Bytes {
-    var buffer = ByteBuffer()
-    buffer.write(Self.magic)
-    buffer.write(littleEndian: Self.version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(littleEndian: identity.cluster)
-    buffer.write(littleEndian: identity.member.value)
-    buffer.write(prefixed: Bytes(token))
-    buffer.write(prefixed: memberList.encoded)
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
-    return buffer.take()
+    Self.header.encode { buffer in
+      buffer.write(littleEndian: identity.cluster)
+      buffer.write(littleEndian: identity.member.value)
+      buffer.write(prefixed: Bytes(token))
+      buffer.write(prefixed: memberList.encoded)
+    }
   }
 
   init?(decoding bytes: Bytes) {
-    var reader = ByteReader(bytes)
+    guard var reader = Self.header.bodyReader(of: bytes) else { return nil }
     do {
-      guard try reader.readBytes(Self.magic.count) == Self.magic,
-        try reader.readInteger(littleEndian: UInt32.self) == Self.version,
-        try reader.readInteger(littleEndian: UInt32.self) == CRC32C.checksum(bytes.dropFirst(16))
-      else { return nil }
       let cluster = try reader.readInteger(littleEndian: UInt64.self)
       let member = NodeID(try reader.readInteger(littleEndian: UInt64.self))
       self.init(

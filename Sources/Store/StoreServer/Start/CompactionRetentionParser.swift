@@ -21,16 +21,10 @@ enum CompactionRetentionParser {
   private static func parsePeriodicPolicy(_ text: String) throws(ConfigurationError)
     -> AutoCompactionPolicy
   {
-    let retention: Duration
-    if let hours = Int64(text), hours >= 0 {
-      guard let duration = Duration(goText: "\(hours)h") else {
-        throw .compactionRetention(.invalidDuration(text))
-      }
-      retention = duration
-    } else if let duration = Duration(goText: text) {
-      retention = duration
-    } else {
-      throw .compactionRetention(durationParseError(in: text))
+    let hours = Int64(text).flatMap { $0 >= 0 ? "\($0)h" : nil }
+    guard let retention = Duration(goText: hours ?? text) else {
+      throw .compactionRetention(
+        hours == nil ? durationParseError(in: text) : .invalidDuration(text))
     }
     guard retention >= .zero else { throw .compactionRetention(.negative(text)) }
     return retention == .zero ? .off : .periodic(retention: retention)

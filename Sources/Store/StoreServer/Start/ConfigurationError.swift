@@ -41,20 +41,13 @@ public enum ConfigurationError: Error, Equatable, Sendable {
 
 extension MemberURL {
   init(flag text: String) throws(ConfigurationError) {
-    do throws(MemberURLError) {
-      try self.init(parsing: text)
-    } catch {
-      throw .invalidURL(error.text, error.reason)
-    }
+    do { try self.init(parsing: text) } catch { throw .invalidURL(error.text, error.reason) }
   }
 
   /// Parses a comma-separated list of URLs, and sorts it by text as etcd does.
   static func parseList(_ text: String) throws(ConfigurationError) -> [MemberURL] {
-    var urls: [MemberURL] = []
-    for part in text.split(byte: ",", omittingEmptySubsequences: false) {
-      urls.append(try MemberURL(flag: String(part)))
-    }
-    return urls.sorted()
+    let parts = text.split(byte: ",", omittingEmptySubsequences: false).map(String.init)
+    return try parts.map(MemberURL.init(flag:)).sorted()
   }
 }
 

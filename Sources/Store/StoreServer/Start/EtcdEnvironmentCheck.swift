@@ -6,11 +6,11 @@ enum EtcdEnvironmentCheck {
   static func unknownVariableWarnings(_ environment: [String: String]) -> [String] {
     let flags = StoreConfiguration.flags
     let known = Set(flags.flags.flatMap { flags.environmentNames(of: $0.name) })
-    var warnings: [String] = []
-    for (name, value) in environment.sorted(by: { $0.key < $1.key })
-    where name.hasPrefix(bytes: "ETCD_") && !known.contains(name) && !value.isEmpty {
-      warnings.append("unrecognized environment variable \(name) has no effect on this store")
+    let unknown = environment.filter { name, value in
+      name.hasPrefix(bytes: "ETCD_") && !known.contains(name) && !value.isEmpty
     }
-    return warnings
+    return unknown.keys.sorted().map {
+      "unrecognized environment variable \($0) has no effect on this store"
+    }
   }
 }

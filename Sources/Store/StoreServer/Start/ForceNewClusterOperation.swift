@@ -81,10 +81,6 @@ enum ForceNewClusterOperation {
   private static func wrappingDirectoryError(_ directory: String, _ body: () throws(Errno) -> Void)
     throws(StartError)
   {
-    do {
-      try body()
-    } catch {
-      throw .dataDirectory(directory, error)
-    }
+    do { try body() } catch { throw .dataDirectory(directory, error) }
   }
 }

@@ -45,11 +45,8 @@ public struct InitialCluster: Equatable, Sendable {
 
   var memberList: MemberList {
     MemberList(
-      members: members.map { member in
-        var entry = EtcdAPI.Member()
-        (entry.id, entry.name) = (member.id.value, member.name)
-        entry.peerURLs = member.peerURLs.map(\.text)
-        return entry
+      members: members.map {
+        EtcdAPI.Member(id: $0.id.value, name: $0.name, peerURLs: $0.peerURLs.map(\.text))
       })
   }
 
@@ -59,9 +56,7 @@ public struct InitialCluster: Equatable, Sendable {
   public func member(
     named name: String, advertising advertised: [MemberURL]
   ) throws(ConfigurationError) -> Member {
-    guard let member = member(named: name) else {
-      throw .localNameMissing(name)
-    }
+    guard let member = member(named: name) else { throw .localNameMissing(name) }
     guard member.peerURLs == advertised.sorted() else {
       throw .advertisedNotInCluster(
         name: name, advertised: advertised.map(\.text),

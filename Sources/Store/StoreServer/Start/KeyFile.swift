@@ -21,16 +21,8 @@ package enum KeyFile {
   static func read(_ path: String) throws(StartError) -> EncryptionAtRest {
     guard !path.isEmpty else { return EncryptionAtRest() }
     let content: Bytes
-    do {
-      content = try Files.read(path)
-    } catch {
-      throw .keyFile(path, .unreadable(error))
-    }
-    do {
-      return try parseEncryptionKeys(in: content)
-    } catch {
-      throw .keyFile(path, error)
-    }
+    do { content = try Files.read(path) } catch { throw .keyFile(path, .unreadable(error)) }
+    do { return try parseEncryptionKeys(in: content) } catch { throw .keyFile(path, error) }
   }
 
   static func parseEncryptionKeys(in content: Bytes) throws(Failure) -> EncryptionAtRest {

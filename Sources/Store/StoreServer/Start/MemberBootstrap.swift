@@ -74,9 +74,7 @@ struct MemberBootstrap {
     }
     let ownURLs = configuration.local.peerURLs.map(\.text)
     guard let entry = newest.memberList.members.first(where: { $0.peerURLs.sorted() == ownURLs })
-    else {
-      return nil
-    }
+    else { return nil }
     guard entry.id != predecessor?.identity.member.value else { return nil }
     guard entry.name.isEmpty else { throw .alreadyBootstrapped(name: entry.name) }
     let identity = MemberIdentity(cluster: newest.cluster, member: NodeID(entry.id))

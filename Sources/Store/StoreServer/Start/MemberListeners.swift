@@ -19,9 +19,8 @@ final class MemberListeners {
   }
 
   func open(for clients: ClientPort, _ workers: WorkerPool) throws(StartError) {
-    let (plain, secure) = (
-      ChannelSettings(), try channelSettings(of: configuration.clientTLS, workers)
-    )
+    let plain = ChannelSettings()
+    let secure = try channelSettings(of: configuration.clientTLS, workers)
     var forNodes = try channelSettings(of: configuration.nodeTLS, workers)
     forNodes.peerOrganizations = [Self.nodeRole]
     let ports =
@@ -111,8 +110,7 @@ final class MemberListeners {
       configuration.listenClientURLs, configuration.listenMetricsURLs,
       configuration.listenPeerURLs, configuration.listenNodeURLs,
     ]
-    return (
-      address, address.listeningFamilies(beside: all.joined().compactMap { try? $0.resolve() })
-    )
+    let others = all.joined().compactMap { try? $0.resolve() }
+    return (address, address.listeningFamilies(beside: others))
   }
 }

@@ -9,8 +9,9 @@ enum OldDataArchive {
   static let prefix = "before-"
 
   /// Moves everything except `retained` into `before-REASON-TIME` and returns that directory, or
-  /// nil if there was nothing to move. The `--force-new-cluster` marker stays, because the flag may
-  /// still be set. Generated certificates stay, because clients may trust them.
+  /// nil if there was nothing to move. The file that records a use of `--force-new-cluster` stays,
+  /// because the flag may still be set. Generated certificates stay, because clients may trust
+  /// them.
   static func archiveFiles(
     in directory: String, before reason: String, keeping retained: String
   ) throws(Errno) -> String? {

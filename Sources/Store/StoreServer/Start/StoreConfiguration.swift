@@ -46,7 +46,7 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let encryptionKeyFile: String
   let log: StoreLogOptions
   let keepAlive: KeepAlive
-  /// A step that applies commands and takes longer than this is logged and counted.
+  /// Applying a batch of commands is logged and counted as slow if it takes longer than this.
   let slowApplyThreshold: Duration
 
   /// `--grpc-keepalive-interval` and `--grpc-keepalive-timeout`.
@@ -294,8 +294,7 @@ extension StoreConfiguration {
     let streams = try Self.nonNegativeFlagValue("max-concurrent-streams", values)
     streamsPerConnectionMax = streams == 0 ? Int(Int32.max) : min(streams, Int(Int32.max))
     watchProgressInterval = Self.watchProgressInterval(values, &warnings)
-    let roles = values.text("certificate-roles")
-    certificateRolesFile = roles.isEmpty ? nil : roles
+    certificateRolesFile = values.givenText("certificate-roles")
     encryptionKeyFile = values.text("encryption-key-file")
     log = try StoreLogOptions(values)
     keepAlive = KeepAlive(values)
@@ -305,9 +304,8 @@ extension StoreConfiguration {
   private static func requestBytesMax(
     _ values: FlagValues, _ warnings: inout [String]
   ) throws(ConfigurationError) -> Int {
-    let (given, ceiling) = (
-      try positiveFlagValue("max-request-bytes", values), MemberLimits.requestBytesCeiling
-    )
+    let given = try positiveFlagValue("max-request-bytes", values)
+    let ceiling = MemberLimits.requestBytesCeiling
     if given > ceiling {
       warnings.append("--max-request-bytes is limited to \(ceiling); larger requests are refused")
     }
@@ -401,8 +399,7 @@ extension StoreConfiguration {
     if election >= 50_000 { throw .electionTooLong(electionMilliseconds: election) }
     // Divide instead of multiplying, because user input could overflow.
     if election / 5 < heartbeat {
-      throw .electionTooShort(
-        electionMilliseconds: election, heartbeatMilliseconds: heartbeat)
+      throw .electionTooShort(electionMilliseconds: election, heartbeatMilliseconds: heartbeat)
     }
     return (.milliseconds(heartbeat), Int(election / heartbeat))
   }

@@ -192,11 +192,7 @@ public enum StoreProcess {
   private static func wrappingErrno<Value>(
     _ operation: String, _ body: () throws(Errno) -> Value
   ) throws(StartError) -> Value {
-    do {
-      return try body()
-    } catch {
-      throw .system(operation, error)
-    }
+    do { return try body() } catch { throw .system(operation, error) }
   }
 
   private static func makePeerTransport(
@@ -246,9 +242,7 @@ public enum StoreProcess {
     _ configuration: StoreConfiguration, disk: DiskThread
   ) throws(StartError) -> ClusterIdentity {
     let directory = configuration.dataDirectory
-    let stored = try wrappingMemberError(directory) { () throws(MemberError) in
-      try MemberIdentity.read(from: disk)
-    }
+    let stored = try readMemberIdentity(from: disk, in: directory)
     guard let stored else { return ClusterIdentity(bootstrapping: configuration) }
     return .resolve(
       stored, saved: try ClusterIdentity.read(in: directory), configuration: configuration)
@@ -260,20 +254,17 @@ public enum StoreProcess {
   ) throws(StartError) -> StoreMember {
     let directory = configuration.dataDirectory
     var memberConfiguration = try makeMemberConfiguration(configuration, clusterIdentity)
-    let stored = try wrappingMemberError(directory) { () throws(MemberError) in
-      try MemberIdentity.read(from: disk)
-    }
+    let stored = try readMemberIdentity(from: disk, in: directory)
     // A joining member cannot derive its IDs from its flags, so save them before creating the
     // member.
-    if stored == nil { try save(clusterIdentity, in: directory) }
+    if stored == nil { try clusterIdentity.save(in: directory) }
     if stored == clusterIdentity.identity,
       let singleMemberList = try ForceNewClusterOperation.run(
         memberConfiguration, isRequested: configuration.forcesNewCluster, in: directory, disk: disk,
         logger)
     {
-      (clusterIdentity.memberList, memberConfiguration.memberList) = (
-        singleMemberList, singleMemberList
-      )
+      clusterIdentity.memberList = singleMemberList
+      memberConfiguration.memberList = singleMemberList
     }
     let time = ClockReading(instant: Machine.now(), wall: Machine.wallTime())
     let member: StoreMember
@@ -298,7 +289,7 @@ public enum StoreProcess {
     }
     clusterIdentity.memberList = member.peers.memberList
     if try ClusterIdentity.read(in: directory) != clusterIdentity {
-      try save(clusterIdentity, in: directory)
+      try clusterIdentity.save(in: directory)
     }
     return member
   }
@@ -308,24 +299,10 @@ public enum StoreProcess {
     try? FileMapping("\(directory)/\(file.text)")
   }
 
-  private static func save(_ clusterIdentity: ClusterIdentity, in directory: String)
-    throws(StartError)
-  {
-    do {
-      try clusterIdentity.write(in: directory)
-    } catch {
-      throw .dataDirectory(directory, error)
-    }
-  }
-
-  private static func wrappingMemberError<Value>(
-    _ directory: String, _ body: () throws(MemberError) -> Value
-  ) throws(StartError) -> Value {
-    do {
-      return try body()
-    } catch {
-      throw .member(error, directory: directory)
-    }
+  private static func readMemberIdentity(
+    from disk: DiskThread, in directory: String
+  ) throws(StartError) -> MemberIdentity? {
+    do { return try .read(from: disk) } catch { throw .member(error, directory: directory) }
   }
 
   private static func makeMemberConfiguration(
@@ -334,28 +311,27 @@ public enum StoreProcess {
     let localMember = MemberConfiguration.InitialMember(
       id: clusterIdentity.identity.member, name: configuration.name,
       peerURLs: configuration.local.peerURLs.map(\.text))
-    var makeMemberConfiguration = MemberConfiguration(
+    var result = MemberConfiguration(
       id: localMember.id, clusterID: clusterIdentity.identity.cluster,
       initialMembers: [localMember], clientURLs: configuration.advertiseClientURLs.map(\.text),
       heartbeat: configuration.heartbeatInterval, electionTicks: configuration.electionTicks)
     if !clusterIdentity.memberList.members.isEmpty {
-      makeMemberConfiguration.memberList = clusterIdentity.memberList
+      result.memberList = clusterIdentity.memberList
     }
-    makeMemberConfiguration.encryption = try KeyFile.read(configuration.encryptionKeyFile)
-    makeMemberConfiguration.proposedTokenSecret = SecureRandom.bytes(32)
-    makeMemberConfiguration.limits.learnersMax = configuration.learnersMax
-    makeMemberConfiguration.limits.quotaBytes = configuration.quotaBytes ?? .max
-    makeMemberConfiguration.limits.autoCompaction = configuration.autoCompaction
-    makeMemberConfiguration.limits.hashCheckPeriod = configuration.integrity.checkPeriod
-    makeMemberConfiguration.limits.requiresInitialHashCheck =
-      configuration.integrity.requiresInitialCheck
-    makeMemberConfiguration.limits.transactionOperationsMax = configuration.transactionOperationsMax
-    makeMemberConfiguration.limits.requestBytesMax = configuration.requestBytesMax
-    makeMemberConfiguration.limits.watchProgressPeriod = configuration.watchProgressInterval
+    result.encryption = try KeyFile.read(configuration.encryptionKeyFile)
+    result.proposedTokenSecret = SecureRandom.bytes(32)
+    result.limits.learnersMax = configuration.learnersMax
+    result.limits.quotaBytes = configuration.quotaBytes ?? .max
+    result.limits.autoCompaction = configuration.autoCompaction
+    result.limits.hashCheckPeriod = configuration.integrity.checkPeriod
+    result.limits.requiresInitialHashCheck = configuration.integrity.requiresInitialCheck
+    result.limits.transactionOperationsMax = configuration.transactionOperationsMax
+    result.limits.requestBytesMax = configuration.requestBytesMax
+    result.limits.watchProgressPeriod = configuration.watchProgressInterval
     if let path = configuration.certificateRolesFile {
-      makeMemberConfiguration.certificateRoles = try readCertificateRoles(path).document
+      result.certificateRoles = try readCertificateRoles(path).document
     }
-    return makeMemberConfiguration
+    return result
   }
 
   private static func saveAppliedMark(_ mark: AppliedMarkFile, _ logger: Logger) {
@@ -372,11 +348,7 @@ public enum StoreProcess {
     _ path: String
   ) throws(StartError) -> (document: Bytes, roles: CertificateRoles) {
     let document: Bytes
-    do {
-      document = try Files.read(path)
-    } catch {
-      throw .roles(path: path, error)
-    }
+    do { document = try Files.read(path) } catch { throw .roles(path: path, error) }
     do {
       return (document, try CertificateRoles(parsing: document))
     } catch {

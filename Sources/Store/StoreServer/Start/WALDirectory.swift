@@ -196,11 +196,7 @@ struct WALDirectory: Equatable, Sendable {
   }
 
   private static func readFileWrappingError(_ file: String) throws(StartError) -> Bytes? {
-    do {
-      return try readFileIfExists(file)
-    } catch {
-      throw .system(file, error)
-    }
+    do { return try readFileIfExists(file) } catch { throw .system(file, error) }
   }
 
   private static func readFileIfExists(_ file: String) throws(Errno) -> Bytes? {
@@ -213,11 +209,7 @@ struct WALDirectory: Equatable, Sendable {
   }
 
   private func wrappingErrno(_ body: () throws(Errno) -> Void) throws(StartError) {
-    do {
-      try body()
-    } catch {
-      throw .system("--wal-dir \(path)", error)
-    }
+    do { try body() } catch { throw .system("--wal-dir \(path)", error) }
   }
 }
 

@@ -60,7 +60,8 @@ extension StoreMember {
     }
   }
 
-  /// A request is resubmitted once its password is hashed.
+  /// Handles UserAdd or UserChangePassword. A request with a plaintext password is submitted again
+  /// once the password is hashed.
   private mutating func handlePasswordChange(
     _ origin: RequestOrigin, _ method: RPCMethod, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {

@@ -5,7 +5,7 @@ public import Raft
 /// member was, and whether the log still contains all those entries.
 ///
 /// The log cannot record this, because an entry is applied and acknowledged to the client before
-/// the next batch is written. The server stores the mark where it survives the process.
+/// the next batch is written. The server stores this record where it survives the process.
 ///
 /// There are two slots of 32 bytes, written alternately because a kill may interrupt a write. Each
 /// holds, little-endian: magic `KEELAPP\n`, version u32, CRC-32C u32 of the rest, index u64, term
@@ -19,19 +19,14 @@ public struct AppliedEntryMark: Equatable, Sendable {
 
   public static let slotBytes = 32
   public static let slots = 2
-  private static let magic: Bytes = "KEELAPP\n"
-  private static let version: UInt32 = 1
+  private static let header = ChecksumHeader(magic: "KEELAPP\n", version: 1)
 
   /// The content of one slot.
   public var encoded: Bytes {
-    var buffer = ByteBuffer(capacity: Self.slotBytes)
-    buffer.write(Self.magic)
-    buffer.write(littleEndian: Self.version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(littleEndian: applied.index.value)
-    buffer.write(littleEndian: applied.term.value)
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
-    return buffer.take()
+    Self.header.encode(capacity: Self.slotBytes) { buffer in
+      buffer.write(littleEndian: applied.index.value)
+      buffer.write(littleEndian: applied.term.value)
+    }
   }
 
   /// Returns the latest valid slot, or nil if there is none, as before the first write.
@@ -42,18 +37,10 @@ public struct AppliedEntryMark: Equatable, Sendable {
   }
 
   private init?(decoding slot: Bytes) {
-    guard slot.count == Self.slotBytes else { return nil }
-    var reader = ByteReader(slot)
-    do throws(ByteReaderError) {
-      guard try reader.readBytes(Self.magic.count) == Self.magic,
-        try reader.readInteger(littleEndian: UInt32.self) == Self.version,
-        try reader.readInteger(littleEndian: UInt32.self) == CRC32C.checksum(slot.dropFirst(16))
-      else { return nil }
-      let index = LogIndex(try reader.readInteger(littleEndian: UInt64.self))
-      applied = EntryID(
-        term: Term(try reader.readInteger(littleEndian: UInt64.self)), index: index)
-    } catch {
-      return nil
-    }
+    guard slot.count == Self.slotBytes, var reader = Self.header.bodyReader(of: slot),
+      let index = try? reader.readInteger(littleEndian: UInt64.self),
+      let term = try? reader.readInteger(littleEndian: UInt64.self)
+    else { return nil }
+    applied = EntryID(term: Term(term), index: LogIndex(index))
   }
 }

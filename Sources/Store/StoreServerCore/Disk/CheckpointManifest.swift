@@ -21,26 +21,21 @@ struct CheckpointManifest: Equatable {
   /// The key space's own manifest, which names its segments.
   var state: Bytes
 
-  private static let magic: Bytes = "KEELCHK\n"
-  private static let version: UInt32 = 1
+  private static let header = ChecksumHeader(magic: "KEELCHK\n", version: 1)
 
   static func segmentFilePath(_ segment: SegmentID) -> FilePath {
     FilePath("checkpoint/" + segment.fileName)
   }
 
   func encoded() -> Bytes {
-    var buffer = ByteBuffer(capacity: state.count + 256)
-    buffer.write(Self.magic)
-    buffer.write(littleEndian: Self.version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(littleEndian: snapshot.last.term.value)
-    buffer.write(littleEndian: snapshot.last.index.value)
-    buffer.write(littleEndian: durableFloor.generation)
-    buffer.write(littleEndian: durableFloor.offset)
-    buffer.write(prefixed: snapshot.configuration.encoded())
-    buffer.write(prefixed: state)
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
-    return buffer.take()
+    Self.header.encode(capacity: state.count + 256) { buffer in
+      buffer.write(littleEndian: snapshot.last.term.value)
+      buffer.write(littleEndian: snapshot.last.index.value)
+      buffer.write(littleEndian: durableFloor.generation)
+      buffer.write(littleEndian: durableFloor.offset)
+      buffer.write(prefixed: snapshot.configuration.encoded())
+      buffer.write(prefixed: state)
+    }
   }
 
   enum DecodingError: Error, Equatable {
@@ -48,23 +43,18 @@ struct CheckpointManifest: Equatable {
     case damaged(offset: Int)
   }
 
-  init(snapshot: SnapshotMetadata, durableFloor: WALPosition, state: Bytes) {
-    self.snapshot = snapshot
-    self.durableFloor = durableFloor
-    self.state = state
-  }
+}
 
+extension CheckpointManifest {
   init(decoding bytes: Bytes) throws(DecodingError) {
-    guard bytes.count > 16, bytes.prefix(Self.magic.count) == Self.magic else {
-      throw .damaged(offset: 0)
-    }
+    guard bytes.count > 16, bytes.hasPrefix(Self.header.magic) else { throw .damaged(offset: 0) }
     var reader = ByteReader(bytes)
     var version: UInt32 = 0
     do throws(ByteReaderError) {
-      _ = try reader.readBytes(Self.magic.count)
+      _ = try reader.readBytes(Self.header.magic.count)
       version = try reader.readInteger(littleEndian: UInt32.self)
       let checksum = try reader.readInteger(littleEndian: UInt32.self)
-      if version == Self.version, CRC32C.checksum(bytes.dropFirst(16)) == checksum,
+      if version == Self.header.version, CRC32C.checksum(bytes.dropFirst(16)) == checksum,
         let manifest = try Self.decodeBody(&reader)
       {
         self = manifest
@@ -73,7 +63,7 @@ struct CheckpointManifest: Equatable {
     } catch {
       throw .damaged(offset: reader.offset)
     }
-    if version != Self.version { throw .unknownVersion(version) }
+    if version != Self.header.version { throw .unknownVersion(version) }
     throw .damaged(offset: reader.offset)
   }
 

@@ -11,11 +11,7 @@ public struct CheckpointSummary: Sendable {
 
   public init(_ stored: Bytes, encryption: EncryptionAtRest) {
     isEncrypted = EncryptionAtRest.keyName(of: stored) != nil
-    do {
-      let manifest = try CheckpointManifest(decoding: encryption.decrypt(stored, of: Self.file))
-      revision = try KeySpaceRestorer.revision(of: manifest.state)
-    } catch {
-      revision = nil
-    }
+    let manifest = try? CheckpointManifest(decoding: encryption.decrypt(stored, of: Self.file))
+    revision = manifest.flatMap { try? KeySpaceRestorer.revision(of: $0.state) }
   }
 }

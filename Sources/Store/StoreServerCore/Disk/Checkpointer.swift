@@ -106,9 +106,8 @@ struct Checkpointer {
     precondition(isWriting, "no checkpoint is being written")
     inProgress?.isSubmitted = false
     guard inProgress?.isManifestSubmitted == true, let done = inProgress.take() else { return nil }
-    return (
-      done.stored, done.stored.segments.reduce(UInt64(done.manifest.state.count)) { $0 + $1.length }
-    )
+    let bytes = done.stored.segments.reduce(UInt64(done.manifest.state.count)) { $0 + $1.length }
+    return (done.stored, bytes)
   }
 
   /// Makes this the latest checkpoint, and returns the operations that remove unused files.

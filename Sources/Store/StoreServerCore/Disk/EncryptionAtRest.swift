@@ -39,7 +39,7 @@ public struct EncryptionAtRest: Sendable {
     return stored.take()
   }
 
-  /// Decrypts the output of `seal` with any of the keys. Plaintext is returned unchanged.
+  /// Decrypts the output of `encrypt` with any of the keys. Plaintext is returned unchanged.
   func decrypt(_ stored: Bytes, of file: FilePath, part: String = "") throws(MemberError) -> Bytes {
     guard let name = Self.keyName(of: stored) else { return stored }
     guard let key = keys.first(where: { $0.name == name }) else {

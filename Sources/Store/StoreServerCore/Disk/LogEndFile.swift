@@ -12,8 +12,7 @@ import WAL
 enum LogEndFile {
   static let file: FilePath = "log-end"
   static let bytes = 32
-  private static let magic: Bytes = "KEELEND\n"
-  private static let version: UInt32 = 1
+  private static let header = ChecksumHeader(magic: "KEELEND\n", version: 1)
 
   static func updateOperation(to position: WALPosition) -> DiskOperation {
     .write(file, offset: 0, encode(position))
@@ -41,13 +40,9 @@ enum LogEndFile {
   }
 
   private static func encode(_ position: WALPosition) -> Bytes {
-    var buffer = ByteBuffer(capacity: bytes)
-    buffer.write(magic)
-    buffer.write(littleEndian: version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(littleEndian: position.generation)
-    buffer.write(littleEndian: position.offset)
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
-    return buffer.take()
+    header.encode(capacity: bytes) { buffer in
+      buffer.write(littleEndian: position.generation)
+      buffer.write(littleEndian: position.offset)
+    }
   }
 }

@@ -14,14 +14,10 @@ public struct MemberIdentity: Equatable, Sendable {
 
   /// The content of the file `member`.
   public var encoded: Bytes {
-    var buffer = ByteBuffer()
-    buffer.write(MemberDirectory.magic)
-    buffer.write(littleEndian: MemberDirectory.version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(littleEndian: cluster)
-    buffer.write(littleEndian: member.value)
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
-    return buffer.take()
+    MemberDirectory.header.encode { buffer in
+      buffer.write(littleEndian: cluster)
+      buffer.write(littleEndian: member.value)
+    }
   }
 
   public static func read(from disk: any Disk) throws(MemberError) -> MemberIdentity? {
@@ -47,8 +43,7 @@ enum MemberDirectory {
   static let temporaryIdentity: FilePath = "member.new"
   static let checkpoints: FilePath = "checkpoint"
 
-  fileprivate static let magic: Bytes = "KEELMEM\n"
-  fileprivate static let version: UInt32 = 1
+  fileprivate static let header = ChecksumHeader(magic: "KEELMEM\n", version: 1)
   private static let identityBytes = 32
 
   enum Content {
@@ -95,27 +90,17 @@ enum MemberDirectory {
       throw .disk(error)
     }
     var reader = ByteReader(bytes)
-    let found: (version: UInt32, checksum: UInt32, cluster: UInt64, member: UInt64)
-    do throws(ByteReaderError) {
-      guard try reader.readBytes(magic.count) == magic else {
-        throw ByteReaderError.truncated(offset: 0, needed: magic.count)
-      }
-      found = (
-        try reader.readInteger(littleEndian: UInt32.self),
-        try reader.readInteger(littleEndian: UInt32.self),
-        try reader.readInteger(littleEndian: UInt64.self),
-        try reader.readInteger(littleEndian: UInt64.self)
-      )
-    } catch {
-      throw .corrupt(file: identity, offset: 0)
-    }
-    guard found.version == version else {
-      throw .unknownVersion(file: identity, version: found.version)
-    }
-    guard CRC32C.checksum(bytes.dropFirst(16)) == found.checksum else {
+    guard (try? reader.readBytes(header.magic.count)) == header.magic,
+      let version = try? reader.readInteger(littleEndian: UInt32.self),
+      let checksum = try? reader.readInteger(littleEndian: UInt32.self),
+      let cluster = try? reader.readInteger(littleEndian: UInt64.self),
+      let member = try? reader.readInteger(littleEndian: UInt64.self)
+    else { throw .corrupt(file: identity, offset: 0) }
+    guard version == header.version else { throw .unknownVersion(file: identity, version: version) }
+    guard CRC32C.checksum(bytes.dropFirst(16)) == checksum else {
       throw .corrupt(file: identity, offset: 16)
     }
-    return MemberIdentity(cluster: found.cluster, member: NodeID(found.member))
+    return MemberIdentity(cluster: cluster, member: NodeID(member))
   }
 
   /// Returns the operations that create the directory, with the identity file last.

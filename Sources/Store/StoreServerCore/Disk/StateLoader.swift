@@ -51,7 +51,12 @@ struct StateLoader {
       $0.kind == .command && !configuration.encryption.usesCurrentKey($0.payload)
     }
     if isManifestStale || isLogStale || !staleSegments.isEmpty {
-      try rewriteSegments(of: keySpace)
+      for id in staleSegments {
+        guard let bytes = keySpace.copyOfSegment(id) else {
+          preconditionFailure("it was just loaded")
+        }
+        try replaceSegment(id, with: bytes)
+      }
       try perform(
         log.replacementOperations(after: manifest.snapshot.last, configuration.encrypted(entries)))
       log = try recoverLog(after: manifest).log
@@ -84,9 +89,7 @@ struct StateLoader {
       configuration.wal, on: disk, checkpoint: last, durableFloor: manifest.durableFloor)
     guard let tornPosition = log.tornPosition,
       mark.applied.index > (log.entries.last?.index ?? last.index)
-    else {
-      return .zero
-    }
+    else { return .zero }
     return WALPosition(generation: tornPosition.generation, offset: tornPosition.offset + 1)
   }
 
@@ -143,15 +146,6 @@ struct StateLoader {
     }
   }
 
-  private func rewriteSegments(of keySpace: borrowing KeySpace) throws(MemberError) {
-    for id in staleSegments {
-      guard let bytes = keySpace.copyOfSegment(id) else {
-        preconditionFailure("it was just loaded")
-      }
-      try replaceSegment(id, with: bytes)
-    }
-  }
-
   /// Writes a segment's file atomically.
   func replaceSegment(_ id: SegmentID, with bytes: Bytes) throws(MemberError) {
     let writes = configuration.writeOperations(bytes, as: id, to: Self.temporarySegment).joined()
@@ -198,10 +192,6 @@ struct StateLoader {
   }
 
   func perform(_ operations: [DiskOperation]) throws(MemberError) {
-    do throws(DiskError) {
-      try disk.perform(operations)
-    } catch {
-      throw .disk(error)
-    }
+    do { try disk.perform(operations) } catch { throw .disk(error) }
   }
 }

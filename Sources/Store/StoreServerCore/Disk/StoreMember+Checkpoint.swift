@@ -22,7 +22,7 @@ extension StoreMember {
       raft.snapshotMetadata(at: applied.index), of: keySpace, logBytes: log.flushedBytes)
   }
 
-  /// After the manifest is written, the previous checkpoint is released.
+  /// Handles a completed checkpoint write. After the manifest, releases the previous checkpoint.
   mutating func handleCheckpointWrite() {
     guard let (stored, bytes) = checkpoint.completeWrite() else { return }
     snapshots.releaseSegmentsIfIdle()

@@ -6,9 +6,9 @@ import WAL
 extension StoreMember {
   /// Starts a member from its data directory, which is initialized if it is empty. Blocks.
   ///
-  /// `seed` must be random and differ at each start. `mark` is the last one that this member
-  /// emitted, or nil if it was lost, as in a power failure. `map` may memory-map a file, which
-  /// avoids a copy.
+  /// `seed` must be random and differ at each start. `mark` is the record of the last applied entry
+  /// that this member emitted, or nil if it was lost, as in a power failure. `map` may memory-map a
+  /// file, which avoids a copy.
   public static func recover(
     _ configuration: MemberConfiguration, disk: any Disk, time: ClockReading, seed: UInt64,
     mark: AppliedEntryMark?, map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
@@ -122,17 +122,18 @@ struct RecoveredProgress {
   /// The last index that the previous process applied, or nil if that is unknown.
   let lastApplied: LogIndex?
 
-  /// Derives the positions from the applied mark. `entries` are the log entries after the
-  /// checkpoint.
+  /// Derives the positions from `mark`, the record of the last applied entry. `entries` are the log
+  /// entries after the checkpoint.
   init(mark: AppliedEntryMark?, checkpoint: EntryID, entries: [Entry]) {
     let last = entries.last?.id ?? checkpoint
     guard let mark, mark.applied.index >= checkpoint.index else {
-      // Without a usable mark, it is unknown whether any entries after the checkpoint were applied.
+      // Without a usable record of the last applied entry, it is unknown whether any entries after
+      // the checkpoint were applied.
       committed = checkpoint.index
       lastApplied = last == checkpoint ? checkpoint.index : nil
       return
     }
-    // If the log contains the marked entry, all entries up to it are committed (Raft §5.3).
+    // If the log contains the last applied entry, all entries up to it are committed (Raft §5.3).
     // Otherwise the log has lost entries that were applied before they were durable on this member.
     guard mark.applied == checkpoint || entries.contains(where: { $0.id == mark.applied }) else {
       committed = checkpoint.index

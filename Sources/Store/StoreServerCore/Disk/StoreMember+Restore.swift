@@ -107,11 +107,7 @@ extension StoreMember {
     let initial = configuration.initialMemberList
     let last = applied.flatMap { $0.version > initial.version ? $0 : nil } ?? initial
     let others = Set((last.members + last.removed).map(\.id) + raft.members.map(\.value))
-    let removed = others.subtracting([configuration.id.value]).sorted().map { id in
-      var member = Member()
-      member.id = id
-      return member
-    }
+    let removed = others.subtracting([configuration.id.value]).sorted().map { Member(id: $0) }
     return MemberList(
       version: last.version + 1, members: [configuration.localMember], removed: removed)
   }

@@ -41,7 +41,7 @@ private struct GatewayRequestDecoder {
     scanner = JSONScanner(body)
   }
 
-  /// Returns nil at the end of the input.
+  /// Converts the next JSON object to a protobuf message. Returns nil at the end of the input.
   mutating func convertNextMessage(_ message: UInt8) throws(Failure) -> Bytes? {
     guard scanner.peek() != nil else { return nil }
     output.reserve(128)

@@ -150,9 +150,8 @@ struct JSONScanner {
       return !overflows && !carries
     }
     var digitsBeforePoint = number.integerPart.count + number.exponent
-    for index in number.integerPart
-      .lowerBound..<max(number.integerPart.upperBound, number.fraction.upperBound)
-    where index != number.integerPart.upperBound {
+    let end = max(number.integerPart.upperBound, number.fraction.upperBound)
+    for index in number.integerPart.lowerBound..<end where index != number.integerPart.upperBound {
       let digit = text[index] - UInt8(ascii: "0")
       if digitsBeforePoint > 0 {
         guard appendToMagnitude(in: digit) else { throw makeError(.integerOutOfRange) }

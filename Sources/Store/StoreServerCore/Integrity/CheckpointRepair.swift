@@ -22,7 +22,7 @@ public struct CheckpointRepair {
   private var local: CheckpointFiles?
   /// Segments whose files on this disk have been verified.
   private var intact: Set<SegmentID> = []
-  private var transfer = Transfer()
+  private var transfer = Download()
   private var attempts = 0
   /// The peers whose checkpoints were too old. They are asked to write new ones.
   private var outdated: Set<NodeID> = []
@@ -33,7 +33,7 @@ public struct CheckpointRepair {
     let segments: [SegmentID]
   }
 
-  private struct Transfer {
+  private struct Download {
     /// The manifest to install; nil while the source's manifest is being fetched.
     var target: CheckpointManifest?
     var sourceIndex = LogIndex.zero
@@ -51,12 +51,8 @@ public struct CheckpointRepair {
     precondition(!peers.isEmpty, "a repair needs a peer")
     var loader = StateLoader(configuration, disk)
     (self.configuration, self.peers, self.disk, self.loader) = (configuration, peers, disk, loader)
-    do {
-      let manifest = try loader.loadManifest()
-      local = CheckpointFiles(
-        manifest: manifest, segments: try KeySpaceRestorer.segments(of: manifest.state))
-    } catch {
-      local = nil
+    local = (try? loader.loadManifest()).flatMap {
+      try? CheckpointFiles(manifest: $0, segments: KeySpaceRestorer.segments(of: $0.state))
     }
     _ = missingSegments(of: local?.segments ?? [])
   }
@@ -68,7 +64,7 @@ public struct CheckpointRepair {
     if case .tick = event {
       transfer.idleTicks += 1
       if transfer.idleTicks >= configuration.electionTicks * (transfer.target == nil ? 1 : 3) {
-        (attempts, transfer) = (attempts + 1, Transfer())
+        (attempts, transfer) = (attempts + 1, Download())
         requestNextChunks()
       }
     } else if case .connected(let peer) = event {
@@ -99,7 +95,7 @@ public struct CheckpointRepair {
     }
     guard peer == source else { return }
     if case .snapshotExpired = frame {
-      transfer = Transfer()
+      transfer = Download()
       return requestNextChunks()
     }
     guard case .chunk(_, let file, let offset, let total, let chunk) = frame, file == transfer.file,
@@ -143,7 +139,7 @@ public struct CheckpointRepair {
         outdated.insert(source)
         return
       }
-      transfer = Transfer(
+      transfer = Download(
         target: target.manifest, sourceIndex: manifest.snapshot.last.index,
         missing: missingSegments(of: target.segments))
     }

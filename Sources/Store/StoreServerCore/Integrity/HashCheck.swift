@@ -14,6 +14,7 @@ struct HashPoint: Equatable {
 /// It detects data that passes its checksums but differs from the other members. Each member runs
 /// the check for itself, so a leader with wrong data cannot declare the others corrupt.
 struct HashCheckState {
+  /// One comparison of the local hash with the hashes of the other voters.
   struct Round {
     let point: HashPoint
     let startedAt: Instant

@@ -6,8 +6,8 @@ import WAL
 
 /// Handling of damaged files at a running member.
 ///
-///     a read fails its checksum --> discard the step's effects --> stop --------> restart
-///     the scrub finds a bad file --> stop --> rewrite the files from memory ----> restart
+///     a read fails its checksum ----> discard the pending effects --> stop ------> restart
+///     a periodic file check fails --> stop --> rewrite the files from memory ----> restart
 ///
 /// The restart verifies every file, and reports what is still damaged as a `MemberError`.
 extension StoreMember {
@@ -22,7 +22,7 @@ extension StoreMember {
     ]
   }
 
-  /// All files that the periodic checksum verification (`Scrubber`) must check.
+  /// All files that the periodic checksum verification (`BackgroundFileVerifier`) must check.
   public var storedFiles: [StoredFile] {
     activeFiles
       + checkpoint.stored.segments.map {

@@ -68,8 +68,8 @@ extension StoreMember {
     guard let round, let local = round.hashes[configuration.id] else { return }
     let voters = raft.configuration.voters
     let hashes = voters.compactMap { round.hashes[$0] }
-    if let majority = hashes.first(where: { hash in hashes.count { $0 == hash } > voters.count / 2 }
-    ) {
+    let majority = hashes.first { hash in hashes.count { $0 == hash } > voters.count / 2 }
+    if let majority {
       if majority == local {
         endHashRound(isConfirmed: true)
       } else {
@@ -77,8 +77,7 @@ extension StoreMember {
       }
     } else if hashes.count == voters.count {
       // No majority shows which data is correct, so writes stop until an operator decides.
-      var alarm = AlarmRequest()
-      (alarm.action, alarm.alarm) = (.activate, .corrupt)
+      let alarm = AlarmRequest(action: .activate, alarm: .corrupt)
       if !keySpace.hasAlarm(.corrupt) { propose(.memberAlarm, alarm.encoded, nil, for: .system) }
       endHashRound(isConfirmed: false)
     }

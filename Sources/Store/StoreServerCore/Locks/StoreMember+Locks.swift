@@ -42,7 +42,7 @@ extension StoreMember {
     }
   }
 
-  /// Runs a step of a call that is still open, and ends the call if the step fails.
+  /// Runs `step` for a Lock or Election call that is still open, and fails the call if it throws.
   mutating func continueLockCall(
     _ origin: RequestOrigin, _ step: (inout StoreMember, LockCall) throws(KVError) -> Void
   ) {

@@ -34,14 +34,11 @@ extension MemberRecord {
       self.init(member: try Member(decoding: bytes))
       var reader = ProtobufReader(bytes)
       while let field = try reader.nextField() {
-        if field.number == Self.formatField {
-          format = try reader.readUInt64(field)
-        } else if field.number == Self.comparesHashesField {
-          comparesHashes = try reader.readUInt64(field) != 0
-        } else if field.number == Self.largeFramesField {
-          acceptsLargeFrames = try reader.readUInt64(field) != 0
-        } else {
-          try reader.skip(field)
+        switch field.number {
+        case Self.formatField: format = try reader.readUInt64(field)
+        case Self.comparesHashesField: comparesHashes = try reader.readUInt64(field) != 0
+        case Self.largeFramesField: acceptsLargeFrames = try reader.readUInt64(field) != 0
+        default: try reader.skip(field)
         }
       }
     } catch {

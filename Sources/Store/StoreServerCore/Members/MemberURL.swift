@@ -49,10 +49,8 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
 
   /// Returns the valid peer URLs of a member.
   public static func peerURLs(of member: Member) -> [MemberURL] {
-    member.peerURLs.compactMap { text in
-      // The replicated member list has only valid URLs, but a peer may send others.
-      try? MemberURL(parsing: text)
-    }
+    // The replicated member list has only valid URLs, but a peer may send others.
+    member.peerURLs.compactMap { try? MemberURL(parsing: $0) }
   }
 
   /// Whether these are valid peer URLs for a member: 1 to 16, each in canonical form.

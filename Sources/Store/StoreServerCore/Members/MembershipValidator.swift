@@ -3,8 +3,8 @@ import EtcdAPI
 import KVStore
 import Raft
 
-/// The leader's view of the cluster, which validates membership changes and determines the next
-/// Raft configuration.
+/// The leader's knowledge of the members, which validates membership changes and determines the
+/// next Raft configuration.
 ///
 /// A new voter is a Raft learner until it has started and caught up. Adding one therefore never
 /// loses the quorum, even with a wrong address.
@@ -40,9 +40,9 @@ struct MembershipValidator {
       removed.append(removedMember)
       for old in removed.indices.dropLast(Self.removedURLsMax) { removed[old].peerURLs = [] }
       guard change.action == .replace else { break }
-      var successor = Member()
-      successor.id = change.replacementID
-      (successor.peerURLs, successor.isLearner) = (removedMember.peerURLs, removedMember.isLearner)
+      let successor = Member(
+        id: change.replacementID, peerURLs: removedMember.peerURLs,
+        isLearner: removedMember.isLearner)
       try checkID(of: successor)
       members.append(successor)
     case (.update, let index?):

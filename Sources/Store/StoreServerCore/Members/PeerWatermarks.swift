@@ -14,17 +14,16 @@ public struct PeerWatermarks {
   private(set) var isChanged = false
 
   static let file: FilePath = "promises"
-  private static let magic: Bytes = "KEELPRM\n"
-  private static let version: UInt32 = 1
+  private static let header = ChecksumHeader(magic: "KEELPRM\n", version: 1)
 
-  /// Blocks.
+  /// Reads the watermarks from the file, with blocking I/O.
   public init(on disk: any Disk) {
     do {
       let bytes = try disk.read(Self.file, offset: 0, count: 16 << 10)
       hasFile = true
       var reader = ByteReader(bytes)
-      guard try reader.readBytes(Self.magic.count) == Self.magic,
-        try reader.readInteger(littleEndian: UInt32.self) == Self.version
+      guard try reader.readBytes(Self.header.magic.count) == Self.header.magic,
+        try reader.readInteger(littleEndian: UInt32.self) == Self.header.version
       else { return }
       let checksum = try reader.readInteger(littleEndian: UInt32.self)
       var found: [NodeID: DiskWatermark] = [:]
@@ -61,19 +60,16 @@ public struct PeerWatermarks {
   mutating func persistOperations(keeping members: [NodeID]) -> [DiskOperation] {
     watermarks = watermarks.filter { members.contains($0.key) }
     let sorted = watermarks.sorted { $0.key < $1.key }.prefix(MembershipValidator.membersMax)
-    var buffer = ByteBuffer()
-    buffer.write(Self.magic)
-    buffer.write(littleEndian: Self.version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(UInt8(sorted.count))
-    for (peer, watermark) in sorted {
-      buffer.write(littleEndian: peer.value)
-      watermark.encode(into: &buffer)
+    let bytes = Self.header.encode { buffer in
+      buffer.write(UInt8(sorted.count))
+      for (peer, watermark) in sorted {
+        buffer.write(littleEndian: peer.value)
+        watermark.encode(into: &buffer)
+      }
     }
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
     let creation: [DiskOperation] =
       hasFile ? [] : [.create(Self.file, size: 0), .syncDirectory(nil)]
     (hasFile, isChanged) = (true, false)
-    return creation + [.write(Self.file, offset: 0, buffer.take()), .sync(Self.file)]
+    return creation + [.write(Self.file, offset: 0, bytes), .sync(Self.file)]
   }
 }

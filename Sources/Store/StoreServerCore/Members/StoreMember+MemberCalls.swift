@@ -23,21 +23,18 @@ extension StoreMember {
   private mutating func decodeChange(
     requestedBy method: RPCMethod, _ body: Bytes
   ) throws(KVError) -> MemberChange {
-    var member = Member()
     if method == .memberAdd {
       let request: MemberAddRequest = try RequestValidator.decode(body)
-      member.id = random.next() | 1
-      member.peerURLs = request.peerURLs.sorted()
-      member.isLearner = request.isLearner
+      let member = Member(
+        id: random.next() | 1, peerURLs: request.peerURLs.sorted(), isLearner: request.isLearner)
       return MemberChange(.add, member)
     }
     // Remove and promote requests are encoded like an update request without URLs.
     let request: MemberUpdateRequest = try RequestValidator.decode(body)
-    member.id = request.id
-    if method == .memberUpdate { member.peerURLs = request.peerURLs.sorted() }
-    let action: MemberChange.Action =
-      method == .memberUpdate ? .update : method == .memberRemove ? .remove : .promote
-    return MemberChange(action, member)
+    guard method == .memberUpdate else {
+      return MemberChange(method == .memberRemove ? .remove : .promote, Member(id: request.id))
+    }
+    return MemberChange(.update, Member(id: request.id, peerURLs: request.peerURLs.sorted()))
   }
 
   /// Whether every member that must apply the change supports its format. A member that is being
@@ -52,8 +49,8 @@ extension StoreMember {
     }
   }
 
-  /// Returns the command, with the leader's verdict if it is a membership change. Returns nil if it
-  /// must not enter the log.
+  /// Returns the command, with the result of the leader's validation if it is a membership change.
+  /// Returns nil if it must not enter the log.
   func addingMembershipVerdict(_ command: KVCommand) -> KVCommand? {
     guard command.kind == .memberChange else {
       return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
@@ -130,11 +127,8 @@ extension StoreMember {
     let list = memberListResponse
     // The responses to remove, update and promote have the same fields as that of MemberList.
     guard change.action == .add else { return list.encoded }
-    var response = MemberAddResponse()
-    (response.header, response.member, response.members) = (
-      list.header, change.member, list.members
-    )
-    return response.encoded
+    let added = MemberAddResponse(header: list.header, member: change.member, members: list.members)
+    return added.encoded
   }
 
   /// The response to MemberList. As in etcd, the header's revision is 0 because no key is accessed.

@@ -41,9 +41,7 @@ extension StoreMember {
     guard id != configuration.id, membership.memberList[id] != nil, raft.leader != nil,
       !systemProposals.isPending(.replacement, pendingWrites)
     else { return }
-    var member = Member()
-    member.id = id.value
-    var change = MemberChange(.replace, member)
+    var change = MemberChange(.replace, Member(id: id.value))
     change.replacementID = random.next() | 1
     guard isSupportedByAllMembers(change) else { return }
     proposeSystemWrite(.replacement, .memberChange, change.encoded, as: .store)
