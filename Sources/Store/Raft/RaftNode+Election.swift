@@ -139,7 +139,6 @@ extension RaftNode {
   var isInLeaderLease: Bool {
     role == .leader || (leader != nil && electionElapsed < settings.electionTicks)
   }
-
 }
 
 extension ClusterConfiguration {

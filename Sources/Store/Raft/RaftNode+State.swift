@@ -31,7 +31,6 @@ struct FollowerState {
   let leader: NodeID?
   /// The pending forwarded reads, in order of arrival.
   var reads: [ForwardedRead] = []
-
 }
 
 /// The votes of one election or pre-vote.

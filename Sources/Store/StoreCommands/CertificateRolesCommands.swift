@@ -10,7 +10,9 @@ extension StoreCommand {
     "certificate-roles", "get",
     summary: "Print the roles (permissions) of client certificates as JSON."
   ) { (_, session) async throws(CommandFailure) in
-    let response = try await session.withClient { try await $0.certificateRoles() }
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.certificateRoles()
+    }
     if response.document.isEmpty {
       session.console.writeError(
         "no certificate roles are defined, so every client certificate can access every key\n")
@@ -40,8 +42,8 @@ extension StoreCommand {
     } catch {
       throw CommandFailure(.invalidInput, "\(path): \(error)")
     }
-    let response = try await session.withClient {
-      try await $0.applyCertificateRoles(document: document)
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.applyCertificateRoles(document: document)
     }
     session.console.write(Bytes("certificate roles applied at revision \(response.revision)\n"))
   }

@@ -10,7 +10,9 @@ extension StoreCommand {
     "alarm", "list", summary: "List all alarms."
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "alarm list command accepts no arguments")
-    let response = try await session.withClient { try await $0.alarm(AlarmRequest(action: .get)) }
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.alarm(AlarmRequest(action: .get))
+    }
     try session.show(response, using: session.printer.render)
   }
 

@@ -26,8 +26,8 @@ extension StoreCommand {
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
     if values.boolean("wait") { try await session.awaitKey(of: request, values) }
-    let response = try await session.withClient {
-      try await values.boolean("stream") ? $0.rangeStream(request) : $0.range(request)
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await values.boolean("stream") ? client.rangeStream(request) : client.range(request)
     }
     if request.countOnly, style.format == .simple {
       session.console.write(Bytes("\(response.count)\n"))
@@ -42,7 +42,9 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     let request = try KeyCommandArguments.makePutRequest(values, input: session.console.readAll)
     try session.rejectTableFormat()
-    let response = try await session.withClient { try await $0.put(request) }
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.put(request)
+    }
     try session.show(response, using: session.printer.render)
   }
 
@@ -63,7 +65,9 @@ extension StoreCommand {
             + "Press Ctrl-C to cancel, or pass --range to skip the delay.\n"))
       try? await Task.sleep(for: .seconds(2))
     }
-    let response = try await session.withClient { try await $0.deleteRange(request) }
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.deleteRange(request)
+    }
     try session.show(response, using: session.printer.render)
   }
 
@@ -82,8 +86,8 @@ extension StoreCommand {
       throw CommandFailure(.error, GoStringFormatting.parseIntErrorMessage(text))
     }
     let physical = values.boolean("physical")
-    _ = try await session.withClient {
-      try await $0.compact(CompactionRequest(revision: revision, physical: physical))
+    _ = try await session.withClient { (client) async throws(StoreError) in
+      try await client.compact(CompactionRequest(revision: revision, physical: physical))
     }
     session.console.write(Bytes("compacted revision \(revision)\n"))
   }
@@ -98,7 +102,9 @@ extension StoreCommand {
     try values.requireOperands(0, "txn command does not accept argument")
     let request = try await session.readTransaction(prompts: values.boolean("interactive"))
     try session.rejectTableFormat()
-    let response = try await session.withClient { try await $0.txn(request) }
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.txn(request)
+    }
     try session.show(response, using: session.printer.render)
   }
 }

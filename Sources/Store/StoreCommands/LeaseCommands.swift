@@ -17,7 +17,7 @@ extension StoreCommand {
     }
     try session.checkLeaseOutputFormat()
     let response = try await session.callWrappingError(prefix: "failed to grant lease") {
-      try await $0.leaseGrant(ttl: ttl)
+      (client) async throws(StoreError) in try await client.leaseGrant(ttl: ttl)
     }
     try session.show(response, using: session.printer.render)
   }
@@ -29,7 +29,7 @@ extension StoreCommand {
     let id = try parseLeaseID(text)
     try session.checkLeaseOutputFormat()
     let response = try await session.callWrappingError(prefix: "failed to revoke lease") {
-      try await $0.leaseRevoke(id: id)
+      (client) async throws(StoreError) in try await client.leaseRevoke(id: id)
     }
     try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, id: id, into: &out)
@@ -44,7 +44,7 @@ extension StoreCommand {
     let text = try values.requireOneOperand("lease timetolive command needs lease ID as argument")
     let (id, withKeys) = (try parseLeaseID(text), values.boolean("keys"))
     let response = try await session.withClient(failingWith: .badConnection) {
-      try await $0.leaseTimeToLive(id: id, keys: withKeys)
+      (client) async throws(StoreError) in try await client.leaseTimeToLive(id: id, keys: withKeys)
     }
     try session.writeOutput { (out) throws(CommandFailure) in
       try session.printer.render(response, withKeys: withKeys, into: &out)
@@ -55,7 +55,7 @@ extension StoreCommand {
     "lease", "list", summary: "List all active leases."
   ) { (_, session) async throws(CommandFailure) in
     let response = try await session.withClient(failingWith: .badConnection) {
-      try await $0.leases()
+      (client) async throws(StoreError) in try await client.leases()
     }
     try session.show(response, using: session.printer.render)
   }
@@ -69,7 +69,7 @@ extension StoreCommand {
     try session.checkLeaseOutputFormat()
     if values.boolean("once") {
       let response = try await session.withClient(failingWith: .badConnection) {
-        try await $0.keepAliveOnce(id: id)
+        (client) async throws(StoreError) in try await client.keepAliveOnce(id: id)
       }
       try session.show(response, using: session.printer.render)
     } else {
@@ -97,7 +97,7 @@ extension CommandSession {
 
   /// Like `withClient`, but wraps the store's error message in etcdctl's prefix.
   fileprivate func callWrappingError<Response>(
-    prefix: String, _ body: (StoreClient) async throws -> Response
+    prefix: String, _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     do { return try await withClient(body) } catch {
       throw CommandFailure(error.code, "\(prefix) (\(error.message))", hint: error.hint)
@@ -119,5 +119,4 @@ extension CommandSession {
       throw CommandFailure(error)
     }
   }
-
 }

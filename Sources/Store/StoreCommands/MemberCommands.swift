@@ -13,8 +13,8 @@ extension StoreCommand {
     flags: KeyCommandArguments.declareConsistencyFlag
   ) { (values, session) async throws(CommandFailure) in
     let isSerializable = try KeyCommandArguments.isSerializable(values)
-    let response = try await session.withClient {
-      try await $0.memberList(linearizable: !isSerializable)
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.memberList(linearizable: !isSerializable)
     }
     try session.show(response, using: session.printer.render)
   }
@@ -53,8 +53,8 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     let urls = try peerURLs(values)
     let member = try await session.findMember(singleOperand(of: values))
-    let response = try await session.withClient {
-      try await $0.memberUpdate(id: member.id, peerURLs: urls)
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.memberUpdate(id: member.id, peerURLs: urls)
     }
     try session.show(MemberChangeResult("updated in", member, response.header, response.members))
   }
@@ -64,7 +64,9 @@ extension StoreCommand {
     summary: "Promote a learner (non-voting member) to a voting member."
   ) { (values, session) async throws(CommandFailure) in
     let member = try await session.findMember(singleOperand(of: values))
-    let response = try await session.withClient { try await $0.memberPromote(id: member.id) }
+    let response = try await session.withClient { (client) async throws(StoreError) in
+      try await client.memberPromote(id: member.id)
+    }
     try session.show(MemberChangeResult("promoted in", member, response.header, response.members))
   }
 
@@ -130,7 +132,9 @@ extension StoreCommand {
 
 extension CommandSession {
   fileprivate func listMembers() async throws(CommandFailure) -> [Member] {
-    try await withClient { try await $0.memberList().members }
+    try await withClient { (client) async throws(StoreError) in
+      try await client.memberList().members
+    }
   }
 
   fileprivate func findMember(_ reference: String) async throws(CommandFailure) -> Member {
@@ -151,8 +155,8 @@ extension CommandSession {
   fileprivate func addMember(
     _ name: String, at urls: [String], isLearner: Bool
   ) async throws(CommandFailure) {
-    let response = try await withClient {
-      try await $0.memberAdd(peerURLs: urls, isLearner: isLearner)
+    let response = try await withClient { (client) async throws(StoreError) in
+      try await client.memberAdd(peerURLs: urls, isLearner: isLearner)
     }
     let member = response.member ?? Member()
     var outcome = MemberChangeResult(
@@ -162,7 +166,9 @@ extension CommandSession {
   }
 
   fileprivate func remove(_ member: Member) async throws(CommandFailure) {
-    let response = try await withClient { try await $0.memberRemove(id: member.id) }
+    let response = try await withClient { (client) async throws(StoreError) in
+      try await client.memberRemove(id: member.id)
+    }
     try show(MemberChangeResult("removed from", member, response.header, response.members))
   }
 

@@ -30,12 +30,14 @@ public struct StoreCommand: Sendable {
   }
 
   /// All subcommands, in the order in which `help` lists them.
-  public static let all: [StoreCommand] =
-    [.get, .put, .delete, .txn, .compact, .defragment, .watch] + leaseCommands + alarmCommands
-    + [.lock, .elect] + authCommands + userCommands + roleCommands + memberCommands
-    + [.moveLeader, .snapshotSave, .importing, .makeMirror] + endpointCommands + checkCommands
-    + downgradeCommands + [.version]
-    + certificateRolesCommands + [.diff]
+  public static let all = Array(groups.joined())
+
+  private static let groups: [[StoreCommand]] = [
+    [.get, .put, .delete, .txn, .compact, .defragment, .watch], leaseCommands, alarmCommands,
+    [.lock, .elect], authCommands, userCommands, roleCommands, memberCommands,
+    [.moveLeader, .snapshotSave, .importing, .makeMirror], endpointCommands, checkCommands,
+    downgradeCommands, [.version], certificateRolesCommands, [.diff],
+  ]
 
   /// Moves flags from before the subcommand to after it, because etcdctl accepts both: `-w table
   /// endpoint --cluster status` becomes `endpoint status -w table --cluster`.
@@ -162,13 +164,14 @@ struct CommandSession: Sendable {
 
   /// Runs `body` with a client, and converts a `StoreError` to a `CommandFailure`.
   func withClient<Response>(
-    failingWith code: CommandFailure.Code? = nil, _ body: (StoreClient) async throws -> Response
+    failingWith code: CommandFailure.Code? = nil,
+    _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     let client = try makeClient()
     do {
       return try await body(client)
     } catch {
-      let failure = (error as? StoreError).map(CommandFailure.init) ?? .init(.error, "\(error)")
+      let failure = CommandFailure(error)
       throw code.map { CommandFailure($0, failure.message, hint: failure.hint) } ?? failure
     }
   }

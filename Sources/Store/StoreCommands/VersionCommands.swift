@@ -35,7 +35,9 @@ extension StoreCommand {
         try values.requireOperands(1, "too many arguments")
       }
       try session.rejectTableFormat()
-      let response = try await session.withClient { try await $0.downgrade(request) }
+      let response = try await session.withClient { (client) async throws(StoreError) in
+        try await client.downgrade(request)
+      }
       var output = FormattedResponse(
         response, response.header, "Downgrade \(verb) success, cluster version \(response.version)")
       output.json.add("version", nonempty: response.version)

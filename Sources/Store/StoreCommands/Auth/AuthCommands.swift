@@ -27,7 +27,9 @@ extension StoreCommand {
     "auth", "disable", summary: "Disable authentication."
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "auth disable command does not accept any arguments")
-    _ = try await session.withClient { try await $0.sendAuthRequest(AuthDisableRequest()) }
+    _ = try await session.withClient { (client) async throws(StoreError) in
+      try await client.sendAuthRequest(AuthDisableRequest())
+    }
     session.console.write("Authentication Disabled\n")
   }
 
@@ -54,7 +56,9 @@ extension CommandSession {
     _ request: Request
   ) async throws(CommandFailure) -> Request.Response {
     try rejectTableFormat()
-    return try await withClient { try await $0.sendAuthRequest(request) }
+    return try await withClient { (client) async throws(StoreError) in
+      try await client.sendAuthRequest(request)
+    }
   }
 }
 

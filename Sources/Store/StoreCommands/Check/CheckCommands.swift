@@ -146,14 +146,14 @@ extension CommandSession {
     slowConfiguration.options.requestTimeout = max(
       slowConfiguration.options.requestTimeout, .seconds(30))
     let store = ImportStoreClient("cleanup", try makeClient(slowConfiguration))
-    let deleted = try await store.call {
-      try await $0.deleteRange(DeleteRangeRequest(prefix: load.prefix))
+    let deleted = try await store.call { (client) async throws(StoreError) in
+      try await client.deleteRange(DeleteRangeRequest(prefix: load.prefix))
     }
     let value = try result.get()
     if values.boolean("auto-compact"), let revision = deleted.header?.revision {
       console.write(Bytes("Compacting with revision \(revision)\n"))
-      _ = try await store.call {
-        try await $0.compact(CompactionRequest(revision: revision, physical: true))
+      _ = try await store.call { (client) async throws(StoreError) in
+        try await client.compact(CompactionRequest(revision: revision, physical: true))
       }
       console.write(Bytes("Compacted with revision \(revision)\n"))
     }
@@ -161,7 +161,7 @@ extension CommandSession {
       console.write(Bytes("Defragmenting \(GoStringFormatting.quoted(endpoint))\n"))
       slowConfiguration.endpoints = [endpoint]
       _ = try await ImportStoreClient(endpoint, try makeClient(slowConfiguration)).call {
-        try await $0.defragment()
+        (client) async throws(StoreError) in try await client.defragment()
       }
       console.write(Bytes("Defragmented \(GoStringFormatting.quoted(endpoint))\n"))
     }

@@ -17,8 +17,8 @@ extension StoreCommand {
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
     if case .prefixes(let desired, let actual, _) = target {
-      let reconciler = try await session.withClient {
-        try await $0.findReconciler(desired: desired, actual: actual)
+      let reconciler = try await session.withClient { (client) async throws(StoreError) in
+        try await client.findReconciler(desired: desired, actual: actual)
       }
       if let reconciler, reconciler.actual != actual {
         throw CommandFailure(

@@ -21,12 +21,12 @@ struct ImportStoreClient: Sendable {
   }
 
   func call<Response>(
-    _ body: (StoreClient) async throws -> Response
+    _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     do {
       return try await body(client)
     } catch {
-      throw (error as? StoreError).map(commandFailure) ?? CommandFailure(.error, "\(error)")
+      throw commandFailure(error)
     }
   }
 
@@ -42,7 +42,7 @@ struct ImportStoreClient: Sendable {
   }
 
   func read(_ request: RangeRequest) async throws(CommandFailure) -> RangeResponse {
-    try await call { try await $0.range(request) }
+    try await call { (client) async throws(StoreError) in try await client.range(request) }
   }
 
   /// Reads the keys with a prefix at a revision, and passes each page and its request to `body`.

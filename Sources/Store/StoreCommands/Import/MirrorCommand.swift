@@ -140,7 +140,9 @@ private final class StoreMirror {
     request.progressNotify = true
     // Send an empty transaction, so that an unreachable destination is reported now instead of at
     // the first change.
-    _ = try await destination.call { try await $0.txn(TxnRequest()) }
+    _ = try await destination.call { (client) async throws(StoreError) in
+      try await client.txn(TxnRequest())
+    }
     let current = try await source.latestRevision(reading: request.key)
     if revision <= 1 {
       try await source.readPages(of: plan.prefix, at: current) {
@@ -150,14 +152,18 @@ private final class StoreMirror {
       request.startRevision = current + 1
     }
     var batches = source.client.watch(request).makeAsyncIterator()
-    while let batch = try await source.call({ _ in try await batches.next() }) {
+    while let batch = try await source.call({ (_) async throws(StoreError) in
+      try await batches.next()
+    }) {
       try await apply(plan.transactions(for: batch.events))
     }
   }
 
   private func apply(_ transactions: [TxnRequest]) async throws(CommandFailure) {
     for transaction in transactions {
-      _ = try await destination.call { try await $0.txn(transaction) }
+      _ = try await destination.call { (client) async throws(StoreError) in
+        try await client.txn(transaction)
+      }
       count += transaction.success.count
     }
   }

@@ -75,7 +75,9 @@ struct StoreImport {
   /// Fails if the target cannot store users, and warns if it is less protected than etcd.
   private func checkTarget(accepts auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
-    let status = try await target.call { try await $0.sendAuthRequest(AuthStatusRequest()) }
+    let status = try await target.call { (client) async throws(StoreError) in
+      try await client.sendAuthRequest(AuthStatusRequest())
+    }
     guard auth.isEnabled, !status.enabled else { return }
     console.writeError(
       Bytes(
@@ -85,7 +87,9 @@ struct StoreImport {
 
   private func copyUsers(_ auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
-    let existing = try await target.call { try await auth.add(to: $0) }
+    let existing = try await target.call { (client) async throws(StoreError) in
+      try await auth.add(to: client)
+    }
     printLine("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
     for name in existing {
       printLine(
@@ -194,10 +198,14 @@ struct StoreImport {
 
   /// Copies etcd's leases with their remaining TTLs, and returns their number.
   private mutating func copyLeases() async throws(CommandFailure) -> Int {
-    let listed = try await source.call { try await $0.leases() }
+    let listed = try await source.call { (client) async throws(StoreError) in
+      try await client.leases()
+    }
     var leases: [LeaseTimeToLiveResponse] = []
     for lease in listed.leases {
-      var remaining = try await source.call { try await $0.leaseTimeToLive(id: lease.id) }
+      var remaining = try await source.call { (client) async throws(StoreError) in
+        try await client.leaseTimeToLive(id: lease.id)
+      }
       guard remaining.ttl >= 0 else { continue }
       // Add one second, because etcd rounds the remaining TTL down and no lease may expire early.
       (remaining.header, remaining.ttl) = (nil, min(remaining.ttl + 1, remaining.grantedTTL))
@@ -224,7 +232,9 @@ struct StoreImport {
   }
 
   private mutating func apply(_ request: ImportRequest) async throws(CommandFailure) {
-    let response = try await target.call { try await $0.applyImport(request) }
+    let response = try await target.call { (client) async throws(StoreError) in
+      try await client.applyImport(request)
+    }
     (changes, revision) = (response.changes, response.header?.revision ?? 0)
   }
 }

@@ -42,7 +42,6 @@ struct CheckpointManifest: Equatable {
     case unknownVersion(UInt32)
     case damaged(offset: Int)
   }
-
 }
 
 extension CheckpointManifest {
