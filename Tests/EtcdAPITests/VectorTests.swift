@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  @Test func `are decoded, and encoded again byte for byte`() throws {
+  @Test func `every protobuf test vector decodes and encodes to the same bytes`() throws {
     let vectors = try vectors()
     #expect(Set(vectors.map(\.name)) == Set(messageTypes.keys))
     for vector in vectors {

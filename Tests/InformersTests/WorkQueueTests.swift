@@ -19,13 +19,13 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == nil)
   }
 
-  @Test func `a group with many keys delays each key of another group by one`() {
+  @Test func `key groups are dequeued in turn, so a large group does not starve another`() {
     var queue = Queue(informers: 1) { String($0.prefix(1)) }
     for name in ["a1", "a2", "a3", "a4", "b1", "b2"] { queue.add(name) }
     #expect((0..<6).compactMap { _ in queue.dequeue() } == ["a1", "b1", "a2", "b2", "a3", "a4"])
   }
 
-  @Test mutating func `a key in progress is planned only once more, however often it is added`() {
+  @Test mutating func `a key added repeatedly while it is processed is dequeued once more`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     #expect(queue.dequeue() == "a")
@@ -38,7 +38,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.count == 0)
   }
 
-  @Test mutating func `a pause delays only the next plan of its own key`() {
+  @Test mutating func `a pause after processing a key delays that key but not other keys`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()
@@ -106,7 +106,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == "a")
   }
 
-  @Test mutating func `a change does not wait for the backoff`() {
+  @Test mutating func `a failed key that is added again is dequeued without its backoff`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()
@@ -119,7 +119,7 @@ private func at(_ milliseconds: Int64) -> Instant {
     #expect(queue.dequeue() == nil)
   }
 
-  @Test mutating func `a requeue fires at its time, and a later plan replaces it`() {
+  @Test mutating func `a delayed requeue fires on time unless the key is processed first`() {
     var queue = Queue(informers: 1)
     queue.add("a")
     _ = queue.dequeue()

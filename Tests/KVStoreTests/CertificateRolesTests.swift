@@ -39,7 +39,9 @@ private func makeStoreWithRoles() throws -> Store {
 }
 
 @Suite struct `Certificate roles` {
-  @Test func `only an API server can name the user of a write`() throws {
+  @Test func `only the apiserver role can record a Kubernetes user as the author of a write`()
+    throws
+  {
     let store = try makeStoreWithRoles()
     store.watch(WatchCreateRequest(key: "/logs/a", withOrigin: true))
     store.watch(WatchCreateRequest(key: "/logs/a"), stream: 2)
@@ -172,7 +174,7 @@ private func makeStoreWithRoles() throws -> Store {
     try store.revoke(5)
   }
 
-  @Test func `a forbidden key between two permitted ones still protects its lease`() throws {
+  @Test func `lease access is denied if a forbidden key lies between two permitted keys`() throws {
     let store = try makeStoreWithRoles()
     store.identity = root
     try store.grant(5, ttl: 60)
@@ -187,7 +189,7 @@ private func makeStoreWithRoles() throws -> Store {
     try store.revoke(5)
   }
 
-  @Test func `a grant permits reading exactly its key while it exists`() throws {
+  @Test func `a node may read a secret only while a key under its grants prefix names it`() throws {
     let store = try makeStoreWithRoles()
     let secret: Bytes = "/registry/secrets/ns/db"
     store.identity = node("n1")
@@ -213,7 +215,9 @@ private func makeStoreWithRoles() throws -> Store {
   }
 
   @Test(arguments: [false, true])
-  func `a watch that depends on a grant ends when the grant is deleted`(isCongested: Bool) throws {
+  func `a node's watch ends when the key that grants it read access is deleted`(isCongested: Bool)
+    throws
+  {
     let store = try makeStoreWithRoles()
     store.identity = root
     try store.put("/nodes/n1/grants/registry/secrets/ns/db")
@@ -259,7 +263,7 @@ private func makeStoreWithRoles() throws -> Store {
     #"{"roles": [{"name": "a", "permissions": [{"grants": "/g/{cn}", "access": "read"}]}]}"#,
     #"{"roles": [{"name": "a", "permissions": [{"key": "/{cn}/", "rangeEnd": "/{cn}0", "access": "read"}]}]}"#,
   ])
-  func `a placeholder must be a complete path component`(text: String) {
+  func `a placeholder in a role's key pattern must be a complete path component`(text: String) {
     #expect(throws: CertificateRolesError.unsafePlaceholder(path: "roles[0].permissions[0]")) {
       try CertificateRoles(parsing: Bytes(text))
     }

@@ -37,7 +37,8 @@ import Testing
     return restarted
   }
 
-  @Test func `a segment is rewritten only once a quarter of it is stale`() throws {
+  @Test func `compaction rewrites a segment only once a quarter of it is compacted records`() throws
+  {
     for round in 0..<3 {
       #expect(rewritten == 0)
       for number in stride(from: round, to: 1000, by: 10) {
@@ -51,7 +52,8 @@ import Testing
     #expect(rewritten == first.count)
   }
 
-  @Test func `a deleted key stays deleted when its old value remains as a hole`() throws {
+  @Test func `a deleted key stays deleted while its compacted value is still in a segment`() throws
+  {
     try store.delete("k1005")
     for _ in 0..<300 { try store.put("busy", "value") }
     try compact()
@@ -61,7 +63,7 @@ import Testing
     #expect(try again.range("k", "l").kvs == store.range("k", "l").kvs)
   }
 
-  @Test func `a defragmentation removes the holes`() throws {
+  @Test func `a defragmentation removes compacted records from the segments`() throws {
     try store.put("k1005", "second")
     try compact()
     let expected = try store.range("k", "l")

@@ -9,7 +9,7 @@ import Testing
 /// checkpoints.
 @Suite struct `The key space compared with a reference model` {
   @Test(arguments: UInt64(1)...6)
-  func `every step matches the model`(seed: UInt64) throws {
+  func `random operations give the same results as the reference model`(seed: UInt64) throws {
     var run = ModelRun(seed: seed)
     for step in 0..<900 { try run.step(step) }
     try run.compareAllRevisions()
@@ -19,7 +19,7 @@ import Testing
 
 @Suite struct `An incremental range read` {
   @Test(arguments: UInt64(1)...10)
-  func `the result is the range at its start revision, despite later changes`(
+  func `an incremental range read does not see writes made after its start`(
     seed: UInt64
   ) throws {
     var random = PRNG(seed: seed)

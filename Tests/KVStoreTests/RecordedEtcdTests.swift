@@ -13,7 +13,7 @@ import Testing
     .appending(path: "Fixtures/kvstore")
 
   @Test(arguments: ["etcd-3.4.23-1", "etcd-3.4.23-2", "etcd-3.4.23-3"])
-  func `the responses match the recording byte for byte`(name: String) throws {
+  func `the responses equal those recorded from etcd, byte for byte`(name: String) throws {
     let text = try String(
       contentsOf: Self.directory.appending(path: name + ".txt"), encoding: .utf8)
     let lines = text.split(separator: "\n").filter { !$0.hasPrefix("#") }

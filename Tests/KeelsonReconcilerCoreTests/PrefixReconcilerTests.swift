@@ -29,7 +29,7 @@ import Testing
     #expect(simulation.markers == ["a"])
   }
 
-  @Test func `changes during a run are coalesced, and each result is stored with its revision`() {
+  @Test func `changes while a key is reconciled are coalesced, and results keep their revision`() {
     simulation.hangingKeys = ["a"]
     for value in ["1", "2", "3", "4"] {
       simulation.setDesired("a", value)
@@ -42,7 +42,7 @@ import Testing
     #expect(simulation.record("a").revision == simulation.store.pairs["/d/a"]?.modRevision)
   }
 
-  @Test func `the reconciler makes progress on a key that changes during every run`() {
+  @Test func `the reconciler stores results for a key that changes during every attempt`() {
     for number in 1...100 {
       simulation.setDesired("a", "\(number)")
       simulation.step()
@@ -50,7 +50,7 @@ import Testing
     #expect(simulation.actual["a"].flatMap { Int($0) } ?? 0 > 90)
   }
 
-  @Test func `rewriting the same value updates the recorded revision without a run`() {
+  @Test func `rewriting the same value records the new revision without reconciling`() {
     simulation.setDesired("a", "x")
     let revision = simulation.store.revision
     simulation.run()
@@ -61,7 +61,9 @@ import Testing
     EtcdStatus.requestTooLarge,
     EtcdStatus(code: 8, text: "grpc: received message larger than max (1300 vs. 1000)"),
   ])
-  func `an output is stored even if it fits only without the desired value`(error: EtcdStatus) {
+  func `an output is stored even if the input and output exceed the request limit`(
+    error: EtcdStatus
+  ) {
     simulation.store.requestLimit = (1000, error)
     simulation.setDesired("a", String(repeating: "x", count: 600))
     simulation.setDesired("b", String(repeating: "y", count: 1200))
@@ -70,7 +72,7 @@ import Testing
     #expect(simulation.log.count { $0.hasPrefix("a=") } == 1)
   }
 
-  @Test func `the last error of a key is recorded until a run succeeds`() {
+  @Test func `the last error of a key is recorded until reconciling it succeeds`() {
     let before = simulation.record("a").revision
     simulation.failingKeys = ["a"]
     simulation.setDesired("a", "z")
@@ -85,7 +87,7 @@ import Testing
     #expect(simulation.record("a").error == nil && simulation.record("a").revision == revision)
   }
 
-  @Test func `a changed key runs immediately while many failing keys hang`() {
+  @Test func `a changed key is reconciled immediately while many failing keys hang`() {
     simulation.failingKeys = Set((0..<32).map { "h\($0)" })
     for key in simulation.failingKeys.sorted() { simulation.setDesired(key, "v") }
     simulation.run(seconds: 10)
@@ -96,7 +98,7 @@ import Testing
     #expect(simulation.actual["a"] == "Z")
   }
 
-  @Test func `a new leader's delete run gets the previous value and output, and a larger token`()
+  @Test func `a new leader's deletion gets the last value, output and a larger fencing token`()
     throws
   {
     let first = try #require(simulation.lastRun)
@@ -110,7 +112,7 @@ import Testing
     #expect(run.fencingToken > first.fencingToken && run.revision > first.revision)
   }
 
-  @Test func `a key runs again when its program requests a requeue`() {
+  @Test func `a key is reconciled again when the program requests a requeue`() {
     simulation.requeueAfter = .seconds(10)
     simulation.setDesired("a", "z")
     simulation.run(seconds: 5)
@@ -121,7 +123,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `actual keys that other clients wrote are changed only with adoptsKeys`(adopts: Bool) {
+  func `output keys that other clients wrote are changed only with adoptsKeys`(adopts: Bool) {
     simulation.kill(leader)
     simulation.store.set("/a/undesired", "other")
     simulation.store.set("/a/desired", "other")
@@ -137,7 +139,7 @@ import Testing
     #expect(simulation.actual["desired"] == "Z")
   }
 
-  @Test func `the reconciler deletes a key whose marker an earlier release wrote`() {
+  @Test func `the reconciler deletes a key whose status an earlier release recorded`() {
     simulation.kill(leader)
     simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
     simulation.store.set("/a/old", "OLD")
@@ -146,7 +148,7 @@ import Testing
     #expect(simulation.log.contains("-old") && simulation.actual["old"] == nil)
   }
 
-  @Test func `with runsOnce, each key runs once and the failed keys are reported`() {
+  @Test func `with runsOnce, each key is reconciled once and the failed keys are reported`() {
     simulation.kill(leader)
     simulation.failingKeys = ["a"]
     simulation.configuration.runsOnce = true
@@ -179,7 +181,7 @@ import Testing
     #expect(leader.core.status.failingKeys == 0)
   }
 
-  @Test func `a run is canceled at the timeout and retried`() {
+  @Test func `reconciling a key is canceled at the timeout and retried`() {
     simulation.hangingKeys = ["a"]
     simulation.setDesired("a", "z")
     simulation.run(seconds: 59)
@@ -189,14 +191,14 @@ import Testing
     #expect(leader.core.status.counters.timedOutRuns == 1)
   }
 
-  @Test func `a run fails if its output is too large`() {
+  @Test func `reconciling a key fails if the output is too large`() {
     simulation.setDesired("a", String(repeating: "x", count: PrefixReconciler.outputBytesMax + 1))
     simulation.run(seconds: 0.15)
     #expect(simulation.actual["a"] == "X")
     #expect(leader.core.status.counters.failedRuns == 1)
   }
 
-  @Test func `the reconciler restores actual keys that another client changed or deleted`() {
+  @Test func `the reconciler restores output keys that another client changed or deleted`() {
     simulation.store.set("/a/a", "other")
     simulation.store.set("/a/b", nil)
     simulation.run()
@@ -204,7 +206,7 @@ import Testing
     #expect(simulation.actual == ["a": "X", "b": "Y"])
   }
 
-  @Test func `after a restart, changed keys run first and unchanged values are not rewritten`() {
+  @Test func `a restart reconciles changed keys first and does not rewrite unchanged values`() {
     simulation.kill(leader)
     simulation.setDesired("b", "z")
     simulation.configuration.concurrency = 1
@@ -214,7 +216,7 @@ import Testing
     #expect(successor.core.status.counters.writes == 1)
   }
 
-  @Test func `a key is deleted even if its run did not finish before a crash`() {
+  @Test func `a key is deleted even if a crash interrupted its reconciliation`() {
     simulation.hangingKeys = ["c"]
     simulation.setDesired("c", "z")
     simulation.run()
@@ -226,7 +228,7 @@ import Testing
     #expect(simulation.log.filter { $0.contains("c") } == ["c=z", "-c"])
   }
 
-  @Test func `after a compaction, only the changed keys run`() {
+  @Test func `after a compaction, only the changed keys are reconciled`() {
     simulation.setDesired("b", nil)
     simulation.setDesired("c", "z")
     simulation.store.compacted = simulation.store.revision
@@ -246,7 +248,7 @@ import Testing
     #expect(standby.core.status.isLeader)
   }
 
-  @Test func `a partitioned leader cancels its runs before its lease expires`() {
+  @Test func `a partitioned leader stops reconciling before its lease expires`() {
     simulation.hangingKeys = ["a"]
     simulation.setDesired("a", "z")
     simulation.run()
@@ -280,7 +282,7 @@ import Testing
     #expect(leader.core.status.skippedKeys == 4)
   }
 
-  @Test func `unchanged keys run again at the resync interval`() {
+  @Test func `unchanged keys are reconciled again at the resync interval`() {
     simulation.kill(leader)
     simulation.store.revoke(1)
     simulation.configuration.resync = .seconds(10)
@@ -289,7 +291,7 @@ import Testing
     #expect(simulation.log.count { $0 == "a=x" } == 3)
   }
 
-  @Test func `a second desired prefix for the same actual prefix is rejected`() throws {
+  @Test func `a second input prefix for the same output prefix is rejected`() throws {
     simulation.configuration = PrefixReconciler.Configuration(
       keys: try ReconcilerPrefixes(desired: "/typo/", actual: "/a/"), identity: "other", entropy: 2)
     let other = simulation.start()
@@ -321,7 +323,7 @@ import Testing
     simulation.log = []
   }
 
-  @Test func `a burst of changes causes one run`() {
+  @Test func `a burst of changes runs the program once`() {
     simulation.setDesired("b", "\"2\"")
     simulation.step()
     simulation.setDesired("a", "1")
@@ -330,14 +332,14 @@ import Testing
     #expect(simulation.record("all").batchKeys == 2)
   }
 
-  @Test func `keys from an earlier mode are removed without running the program`() {
+  @Test func `batch mode removes the output of per-key mode without running the program`() {
     simulation.store.set("/a/old", "OLD")
     simulation.store.set("/reconcilers/%2Fa%2F/keys/old", "")
     simulation.run()
     #expect(simulation.log == [] && Array(simulation.actual.keys) == ["all"])
   }
 
-  @Test func `constant changes do not starve the batch run`() {
+  @Test func `in batch mode, the program still runs while the keys change constantly`() {
     for number in 1...200 {
       simulation.setDesired("a", "\(number)")
       simulation.step()
@@ -357,7 +359,7 @@ import Testing
     }
   }
 
-  @Test func `each actual prefix has its own state prefix`() throws {
+  @Test func `the reconciler's state is stored under a separate prefix per output prefix`() throws {
     let keys = try ReconcilerPrefixes(desired: "/registry/pods/", actual: "/a-1/é %2F")
     #expect(keys.state == "/reconcilers/%2Fa-1%2F%C3%A9%20%252F/")
   }

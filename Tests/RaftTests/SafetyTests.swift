@@ -359,7 +359,7 @@ struct RaftFaultRun {
     #expect(run.highestCommitted > .zero)
   }
 
-  @Test func `the runs cover reads, snapshots, membership changes and leader changes`() {
+  @Test func `the simulations include reads, snapshots, membership and leader changes`() {
     var reads = 0
     var snapshots = 0
     var changes = 0

@@ -143,7 +143,7 @@ private let id = StoreCallID(1)
   }
 
   @Test(arguments: [(refused, "refused"), (.notConnected(to: "a:1"), "timed out while connecting")])
-  func `a last attempt with no time to connect does not hide the earlier error`(
+  func `a call that times out while reconnecting reports its earlier error`(
     first: CallFailure, reason: String
   ) throws {
     var harness = ClientCoreHarness(requestTimeout: .seconds(2))
@@ -225,7 +225,7 @@ private let id = StoreCallID(1)
   }
 
   @Test(arguments: [100, 1900, 2500, 3500])
-  func `a keep-alive survives when every write takes this many milliseconds`(milliseconds: Int)
+  func `a lease keep-alive continues when renewals are slow`(milliseconds: Int)
     throws
   {
     let latency = Duration.milliseconds(milliseconds)

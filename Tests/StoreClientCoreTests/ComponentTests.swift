@@ -21,7 +21,7 @@ private let id = StoreCallID(1)
     return StoreEvent(try #require(harness.reports.first))
   }
 
-  @Test func `each kind of call gets the matching kind of result`() throws {
+  @Test func `each StoreCall case produces the matching StoreResult case`() throws {
     let cases: [(StoreCall, Bytes, StoreResult)] = [
       (
         .range(RangeRequest(key: "k")), RangeResponse(count: 3).encoded,
@@ -60,7 +60,7 @@ private let id = StoreCallID(1)
     #expect(try event(to: .txn(write), .failure(failure)) == .completed(id, expected))
   }
 
-  @Test func `a watch delivery carries the last revision that it completes`() {
+  @Test func `watch events are delivered with the last event's revision, not the header's`() {
     let watch = StoreWatchID(1)
     // While the watch catches up, the header's revision is ahead of the events.
     let events = WatchResponse(header: header(9), events: [put("k", at: 5)])

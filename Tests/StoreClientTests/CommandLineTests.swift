@@ -74,7 +74,7 @@ import Testing
     #expect(throws: CommandFailure.self) { try ScriptTokenizer.split(#"put "\q" 1"#) }
   }
 
-  @Test func `a script ends with its third empty line`() throws {
+  @Test func `a txn script ends with its third empty line`() throws {
     var script = TransactionScript()
     for line in ["mod(\"a\") > \"0\"", "", "put b 1", "  ", "get b", ""] {
       #expect(script.section != nil)

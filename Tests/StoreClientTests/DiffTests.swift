@@ -25,7 +25,7 @@ import Testing
     return printer.text(rows(target, entries), at: 9)
   }
 
-  @Test func `keys are matched by their suffixes`() {
+  @Test func `diff pairs the keys of two prefixes by the part after the prefix`() {
     let entries = [
       entry("/d/equal", "1", at: 9), entry("/a/equal", "1"), entry("/d/missing", "1"),
       entry("/a/extra", "1"), entry("/d/done", "in"), entry("/a/done", "out", at: 6),
@@ -73,7 +73,7 @@ import Testing
   }
 
   @Test(arguments: [("heartbeat", DiffRow.Kind.ingress), ("actual/proxy", .pod)])
-  func `a report is stale without the leased key of its writer`(key: String, stale: DiffRow.Kind) {
+  func `a node's status is stale if its writer's lease expired`(key: String, stale: DiffRow.Kind) {
     let entries = ["actual/pods/p", "desired/pods/q", "desired/ingress/i", "actual/ingress", key]
     let found = rows(.node("n"), entries.map { entry("/nodes/n/\($0)", "{}") })
     #expect(found.filter(\.isStale).map(\.kind) == [stale])
@@ -139,7 +139,7 @@ import Testing
     #expect(try find(listening: [2379], directory: "/chosen").endpoints == members)
   }
 
-  @Test func `a stopped store is not replaced by another`() throws {
+  @Test func `a configured store that is stopped does not cause a fallback to port 2379`() throws {
     let stopped = try find(listening: [2379], hasFile: true)
     #expect(stopped.endpoints == ["https://127.0.0.1:7"] && stopped.notice != nil)
     #expect(try find(listening: [2379, 7], hasFile: true).notice == nil)

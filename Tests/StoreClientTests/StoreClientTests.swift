@@ -114,7 +114,8 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
 @Suite struct `StoreCaller for components` {
   private let range = StoreCall.range(RangeRequest(key: "k"))
 
-  @Test func `the caller delivers responses on the loop, and none after it is closed`() throws {
+  @Test func `StoreEffectExecutor delivers responses on the event loop until it is closed`() throws
+  {
     let loop = try EventLoop()
     let responses = (1...3).map {
       Result<Bytes, CallFailure>.success(RangeResponse(count: $0).encoded)

@@ -35,21 +35,21 @@ private func delete(_ key: Bytes, at revision: Int64) -> Event {
     try MirrorTransactionBuilder(StoreCommand.makeMirror.flags.parse(arguments))
   }
 
-  @Test func `each revision is one transaction, unless it has too many operations`() throws {
+  @Test func `mirroring writes one transaction per revision, split at --max-txn-ops`() throws {
     let events = [put("a", created: 2, at: 2)] + ["a", "b", "c"].map { delete($0, at: 3) }
     #expect(try plan().transactions(for: events).map(\.success.count) == [1, 3])
     #expect(
       try plan("--max-txn-ops=2").transactions(for: events).map(\.success.count) == [1, 2, 1])
   }
 
-  @Test func `the initial copy is split by size`() throws {
+  @Test func `mirroring splits the initial copy into transactions of limited size`() throws {
     let keys = [200, 200, 200, 1_000, 1].map { kibibytes in
       KeyValue(key: "k", value: Bytes([UInt8](repeating: 0, count: kibibytes << 10)))
     }
     #expect(try plan().transactions(copying: keys).map(\.success.count) == [2, 1, 1, 1])
   }
 
-  @Test func `the prefix can be removed`() throws {
+  @Test func `mirroring with --no-dest-prefix removes the source prefix from keys`() throws {
     let plan = try plan("--prefix=/a/", "--no-dest-prefix")
     #expect(
       plan.transactions(for: [delete("/a/k", at: 2)]).flatMap(\.success)

@@ -29,7 +29,8 @@ import Testing
     #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
   }
 
-  @Test func `no token identity enters the log before authentication is first used`() throws {
+  @Test func `a token's user is not written to the log until authentication is first used`() throws
+  {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     var sent = Bytes()
@@ -104,7 +105,7 @@ import Testing
     #expect(rejection.code == 9 && rejection.text.contains("certificate roles"))
   }
 
-  @Test func `a member can seed certificate roles while auth is enabled`() throws {
+  @Test func `a member can apply its initial certificate roles while auth is enabled`() throws {
     let cluster = try TestCluster.withUsers()
     try cluster.kill(cluster.ids[0])
     try cluster.node(cluster.ids[0]).configuration.certificateRoles = #"{"roles": []}"#

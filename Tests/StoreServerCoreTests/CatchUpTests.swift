@@ -148,12 +148,12 @@ import Testing
   private let older = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(9)))
   private let newer = AppliedEntryMark(EntryID(term: Term(3), index: LogIndex(10)))
 
-  @Test func `the later of the two slots is used`() {
+  @Test func `the later of the two stored copies of the last applied entry ID is used`() {
     #expect(AppliedEntryMark.latest(in: Bytes(older.encoded.array + newer.encoded.array)) == newer)
     #expect(AppliedEntryMark.latest(in: Bytes(newer.encoded.array + older.encoded.array)) == newer)
   }
 
-  @Test func `the other slot is used if a kill interrupted a write`() {
+  @Test func `the older copy of the last applied entry ID is used if the newer is incomplete`() {
     for cut in 0..<AppliedEntryMark.slotBytes {
       let torn = newer.encoded.array.prefix(cut) + older.encoded.array.dropFirst(cut)
       let found = AppliedEntryMark.latest(in: Bytes(older.encoded.array + torn))
@@ -161,7 +161,7 @@ import Testing
     }
   }
 
-  @Test func `a new, empty or damaged file has no mark`() {
+  @Test func `a new, empty or damaged file has no last applied entry ID`() {
     #expect(AppliedEntryMark.latest(in: Bytes([UInt8](repeating: 0, count: 64))) == nil)
     #expect(AppliedEntryMark.latest(in: Bytes()) == nil)
     #expect(AppliedEntryMark.latest(in: Bytes([UInt8](repeating: 0xFF, count: 64))) == nil)

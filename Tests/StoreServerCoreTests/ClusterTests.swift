@@ -51,7 +51,7 @@ import WAL
     }
   }
 
-  @Test func `the writes of one step become one entry and one log write`() throws {
+  @Test func `writes that arrive together become one entry and one log write`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     cluster.advance(.seconds(1))

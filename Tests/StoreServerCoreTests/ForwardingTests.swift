@@ -15,7 +15,7 @@ import WAL
       body: PutRequest(key: key, value: "x").encoded)
   }
 
-  @Test func `a duplicate forward frame is applied once`() throws {
+  @Test func `a forwarded write that the leader receives twice is applied once`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })

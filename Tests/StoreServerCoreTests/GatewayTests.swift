@@ -68,7 +68,7 @@ import Testing
     }
   }
 
-  @Test func `integers have every form that protobuf's JSON mapping allows`() throws {
+  @Test func `integers are accepted in every form that protobuf's JSON mapping allows`() throws {
     let forms: [(String, Int64)] = [
       ("1e3", 1000), (#""1.50E+2""#, 150), ("1200e-2", 12), ("-0", 0), ("0e999999999999999999", 0),
       ("9223372036854775807", .max), (#""-9223372036854775808""#, .min), ("0.07e2", 7),

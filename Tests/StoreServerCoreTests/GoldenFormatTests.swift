@@ -83,7 +83,7 @@ import WAL
     #expect(Array(bytes.prefix(12)) == Array("KEELCHK\n".utf8) + [1, 0, 0, 0])
   }
 
-  @Test func `the applied mark matches its golden file`() throws {
+  @Test func `the encoding of the last applied entry ID matches its golden file`() throws {
     let mark = AppliedEntryMark(EntryID(term: Term(2), index: LogIndex(70)))
     try expect(mark.encoded, "applied-1.bin")
     let bytes = try Data(contentsOf: Self.fixtures.appending(path: "applied-1.bin"))

@@ -8,7 +8,7 @@ import Testing
   enum Outage: CaseIterable { case suspended, disksStalled, partitioned }
 
   @Test(arguments: Outage.allCases)
-  func `clients get time to renew afterwards, and abandoned leases still expire`(
+  func `after an outage, clients can renew leases, and other leases still expire`(
     outage: Outage
   ) throws {
     let cluster = try TestCluster()

@@ -57,7 +57,7 @@ import Testing
 }
 
 @Suite struct `A leader with a slow disk` {
-  @Test func `a put is delayed by two milliseconds, not until the next tick`() throws {
+  @Test func `a leader with a slow disk proposes a put after 2 ms, not at the next tick`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     cluster.advance(.seconds(1))

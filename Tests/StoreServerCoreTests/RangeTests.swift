@@ -60,7 +60,7 @@ import WAL
     #expect(response.kvs.map(\.value) == (0..<20_000).map { Bytes("v\($0)") })
   }
 
-  @Test func `long ranges yield to other requests between steps`() throws {
+  @Test func `other requests are served while a long range is being read`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     let long = (0..<6).map { _ in cluster.send(id, .range, everything()) }
     let short = cluster.send(id, .range, RangeRequest(key: "k10007"))
@@ -96,7 +96,7 @@ import WAL
     #expect(ends.prefix(120).allSatisfy { $0 == .ok })
   }
 
-  @Test func `sorted or filtered ranges are also read in steps`() throws {
+  @Test func `sorted or filtered ranges are also read incrementally`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     var (last, recent) = (everything(limit: 1), everything())
     (last.sortOrder, last.sortTarget) = (.descend, .value)
@@ -110,7 +110,7 @@ import WAL
     #expect(found.map { $0.kvs.map(\.value) } == [["v9999"], ["v19999"]])
   }
 
-  @Test func `a page is served however many long ranges are waiting`() throws {
+  @Test func `a range with a small limit is served while long ranges are waiting`() throws {
     let (cluster, id) = try filled()
     let long = (0..<8).map { _ in cluster.send(id, .range, everything()) }
     var page = everything(limit: 500)
@@ -120,7 +120,9 @@ import WAL
     #expect(long.allSatisfy { cluster.responses[$0]?.end == nil })
   }
 
-  @Test func `a large range is deleted in steps, and no client sees a partial deletion`() throws {
+  @Test func `a large range is deleted incrementally, and no client sees a partial deletion`()
+    throws
+  {
     let (cluster, id) = try filled { $0.deletedKeysPerStep = 100 }
     let revision = try cluster.stats(id).revision
     let deletion = cluster.send(id, .deleteRange, DeleteRangeRequest(key: "k", rangeEnd: "l"))
@@ -138,7 +140,7 @@ import WAL
       try cluster.responses[watch]?.decoded(WatchResponse.self).map(\.events.count) == [0, 3000])
   }
 
-  @Test func `a hash is computed in steps, over the state at its start`() throws {
+  @Test func `a hash is computed incrementally, over the state at its start`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     let expected: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
     let origin = cluster.send(id, .hashKV, HashKVRequest())

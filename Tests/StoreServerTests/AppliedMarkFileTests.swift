@@ -30,7 +30,7 @@ import Testing
     }
   }
 
-  @Test func `the last mark survives a kill`() throws {
+  @Test func `the last applied entry ID survives when the process is killed`() throws {
     try inDirectory {
       let killed = try open()
       killed.write(mark)
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func `a clean shutdown moves the mark to the data directory`() throws {
+  @Test func `a clean shutdown saves the last applied entry ID in the data directory`() throws {
     try inDirectory {
       let stopped = try open()
       stopped.write(mark)
@@ -54,7 +54,7 @@ import Testing
     }
   }
 
-  @Test func `the mark of an earlier member in the same directory is ignored`() throws {
+  @Test func `the last applied entry ID of a previous member in the directory is ignored`() throws {
     try inDirectory {
       try open().write(mark)
       try Files.replace(directory + "/member", with: "another")

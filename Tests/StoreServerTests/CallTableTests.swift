@@ -19,7 +19,7 @@ import Testing
     }
   }
 
-  @Test func `a message reaches the core with its call's method and identity`() throws {
+  @Test func `a message reaches the store member with its call's method and identity`() throws {
     var table = CallTable()
     let node = ClientIdentity(commonName: "n1", organizations: ["node"])
     table.recordOpened(Self.first, .put, identity: node)
@@ -40,7 +40,7 @@ import Testing
     #expect(second?.code == 13)
   }
 
-  @Test func `the core gets no events for a call that it has ended`() throws {
+  @Test func `the store member gets no events for a call that it has ended`() throws {
     var table = CallTable()
     table.recordOpened(Self.first, .range, identity: nil)
     #expect(table.removeCompletedCall(Self.first) == .range)
@@ -66,7 +66,7 @@ import Testing
     #expect(table.openStreams == [Self.first, Self.second])
   }
 
-  @Test func `two calls on one stream trap`() async {
+  @Test func `opening two calls on one stream is a precondition failure`() async {
     await #expect(processExitsWith: .failure) {
       var table = CallTable()
       table.recordOpened(RequestOrigin(connection: 1, stream: 1), .put, identity: nil)

@@ -33,7 +33,7 @@ import Testing
   }
 
   @Test(arguments: ["/", "/healthz", "/readyz/nothing", "/livez/linearizable_read", "/health/x"])
-  func `other paths are not health endpoints`(target: String) {
+  func `an unknown HTTP path is not treated as a health endpoint`(target: String) {
     #expect(Self.respond(target) == nil)
   }
 
@@ -75,7 +75,7 @@ import Testing
 @Suite struct `gRPC method routing` {
   private let table = MethodTable()
 
-  @Test func `etcd's paths are routed to the core`() {
+  @Test func `etcd's gRPC paths are routed to the store member`() {
     #expect(table["/etcdserverpb.KV/Txn"] == .core(.transaction))
     #expect(table["/grpc.health.v1.Health/Check"] == .healthCheck)
   }
@@ -86,7 +86,7 @@ import Testing
     ("/a.B/C", "unknown service a.B"),
     ("nonsense", "malformed method name: \"nonsense\""),
   ])
-  func `other paths are unimplemented`(path: String, text: String) {
+  func `an unknown gRPC path returns Unimplemented`(path: String, text: String) {
     #expect(table[.init(path)] == .unimplemented(EtcdStatus(code: 12, text: text)))
   }
 }

@@ -8,7 +8,7 @@ import Transport
   private let first = HTTPStreamID(connection: 1, stream: 1)
   private let second = HTTPStreamID(connection: 1, stream: 3)
 
-  @Test func `a watch gets the first status and then only changes`() {
+  @Test func `a gRPC health watch gets the first status and then only changes`() {
     var watches = HealthWatches()
     watches.add(first, isKnownService: true)
     watches.add(second, isKnownService: false)
@@ -16,7 +16,7 @@ import Transport
     #expect(statuses.map { watches.recordProbeResult($0) } == [[first], [], [first], [first]])
   }
 
-  @Test func `probes repeat only while there are watches, one at a time`() {
+  @Test func `health probes run one at a time, and only while a health watch is open`() {
     var watches = HealthWatches()
     func ticks() -> [Bool] { (0..<4).map { _ in watches.tick(period: 2) } }
     #expect(ticks() == [false, false, false, false])

@@ -134,7 +134,7 @@ import Testing
     third.close()
   }
 
-  @Test func `a response is buffered until the connection is up, and sent after the greeting`()
+  @Test func `frames queued before a peer connects follow the frame sent on connection`()
     throws
   {
     let cluster = try Cluster()

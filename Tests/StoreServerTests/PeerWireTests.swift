@@ -62,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func `garbage never traps`() {
+  @Test func `random bytes never crash the frame reader`() {
     var random = PRNG(seed: 12)
     for _ in 0..<2_000 {
       var bytes = Self.encode([Bytes("first"), Bytes("second")]).array
@@ -82,14 +82,14 @@ import Testing
 @Suite struct `The peer handshake` {
   private static let hello = PeerHandshake(cluster: 0x1122, from: NodeID(1), to: NodeID(2))
 
-  @Test func `the hello has a fixed encoding`() throws {
+  @Test func `the peer handshake has a fixed encoding`() throws {
     let hex = "4b45454c50454552" + "0100" + "0000" + "2211000000000000"
     #expect(
       Hex.encode(Self.hello.encoded) == hex + "0100000000000000" + "0200000000000000")
     #expect(try PeerHandshake(decoding: Self.hello.encoded) == Self.hello)
   }
 
-  @Test func `the acceptor gives the reason for a rejection`() {
+  @Test func `a member that rejects a peer handshake gives the reason`() {
     func verdict(by local: UInt64, cluster: UInt64, members: [UInt64]) -> PeerHandshake.Verdict {
       Self.hello.computeVerdict(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
     }
@@ -99,7 +99,7 @@ import Testing
     #expect(verdict(by: 2, cluster: 0x1122, members: [2, 3]) == .unknownMember)
   }
 
-  @Test func `a corrupt hello is rejected without a crash`() {
+  @Test func `a corrupt peer handshake is rejected without a crash`() {
     var random = PRNG(seed: 13)
     let good = Self.hello.encoded.array
     for _ in 0..<2_000 {
