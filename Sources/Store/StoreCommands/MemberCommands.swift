@@ -16,9 +16,7 @@ extension StoreCommand {
     let response = try await session.withClient { (client) async throws(StoreError) in
       try await client.memberList(linearizable: !isSerializable)
     }
-    try session.writeOutput { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
+    try session.show(response, using: session.printer.render)
   }
 
   private static let memberAdd = StoreCommand(
@@ -84,10 +82,8 @@ extension StoreCommand {
       let urls = member.peerURLs.joined(separator: ",")
       throw CommandFailure(
         error.code, error.message,
-        hint:
-          "The member was removed but not added again. Run 'keelson store member add "
-          + "\(member.name) --peer-urls \(urls)'."
-      )
+        hint: "The member was removed but not added again. Run 'keelson store member add "
+          + "\(member.name) --peer-urls \(urls)'.")
     }
   }
 
@@ -106,9 +102,8 @@ extension StoreCommand {
       try await client.moveLeader(to: transferee)
     }
     if case .failure(let error) = result { throw CommandFailure(error) }
-    let (old, new) = (
-      GoStringFormatting.hex(leader.response.leader), GoStringFormatting.hex(transferee)
-    )
+    let old = GoStringFormatting.hex(leader.response.leader)
+    let new = GoStringFormatting.hex(transferee)
     session.console.write(Bytes("Leadership transferred from \(old) to \(new)\n"))
   }
 
@@ -178,6 +173,6 @@ extension CommandSession {
   }
 
   fileprivate func show(_ outcome: MemberChangeResult) throws(CommandFailure) {
-    try writeOutput { (out) throws(CommandFailure) in try printer.render(outcome, into: &out) }
+    try show(outcome, using: printer.render)
   }
 }

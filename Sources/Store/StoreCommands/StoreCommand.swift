@@ -30,12 +30,14 @@ public struct StoreCommand: Sendable {
   }
 
   /// All subcommands, in the order in which `help` lists them.
-  public static let all: [StoreCommand] =
-    [.get, .put, .delete, .txn, .compact, .defragment, .watch] + leaseCommands + alarmCommands
-    + [.lock, .elect] + authCommands + userCommands + roleCommands + memberCommands
-    + [.moveLeader, .snapshotSave, .importing, .makeMirror] + endpointCommands + checkCommands
-    + downgradeCommands + [.version]
-    + certificateRolesCommands + [.diff]
+  public static let all = Array(groups.joined())
+
+  private static let groups: [[StoreCommand]] = [
+    [.get, .put, .delete, .txn, .compact, .defragment, .watch], leaseCommands, alarmCommands,
+    [.lock, .elect], authCommands, userCommands, roleCommands, memberCommands,
+    [.moveLeader, .snapshotSave, .importing, .makeMirror], endpointCommands, checkCommands,
+    downgradeCommands, [.version], certificateRolesCommands, [.diff],
+  ]
 
   /// Moves flags from before the subcommand to after it, because etcdctl accepts both: `-w table
   /// endpoint --cluster status` becomes `endpoint status -w table --cluster`.
@@ -127,7 +129,7 @@ public struct StoreCommand: Sendable {
   }
 }
 
-/// The context of one run of a subcommand.
+/// The console, client configuration and output format of a running subcommand.
 struct CommandSession: Sendable {
   let console: CommandConsole
   let configuration: ClientConfiguration
@@ -135,9 +137,7 @@ struct CommandSession: Sendable {
   /// The arguments after `--`.
   let program: [String]
 
-  init(
-    _ values: FlagValues, _ console: CommandConsole, program: [String]
-  ) throws(CommandFailure) {
+  init(_ values: FlagValues, _ console: CommandConsole, program: [String]) throws(CommandFailure) {
     self.console = console
     self.program = program
     var style = OutputStyle()
@@ -158,18 +158,8 @@ struct CommandSession: Sendable {
     try makeClient(configuration)
   }
 
-  func makeClient(of endpoint: String) throws(CommandFailure) -> StoreClient {
-    var single = configuration
-    single.endpoints = [endpoint]
-    return try makeClient(single)
-  }
-
   func makeClient(_ configuration: ClientConfiguration) throws(CommandFailure) -> StoreClient {
-    do {
-      return try console.connect(configuration)
-    } catch {
-      throw CommandFailure(error)
-    }
+    do { return try console.connect(configuration) } catch { throw CommandFailure(error) }
   }
 
   /// Runs `body` with a client, and converts a `StoreError` to a `CommandFailure`.
@@ -184,6 +174,12 @@ struct CommandSession: Sendable {
       let failure = CommandFailure(error)
       throw code.map { CommandFailure($0, failure.message, hint: failure.hint) } ?? failure
     }
+  }
+
+  func show<Response>(
+    _ response: Response, using render: (Response, inout ByteBuffer) throws(CommandFailure) -> Void
+  ) throws(CommandFailure) {
+    try writeOutput { (out) throws(CommandFailure) in try render(response, &out) }
   }
 
   func writeOutput(
@@ -203,6 +199,11 @@ struct CommandSession: Sendable {
 extension FlagValues {
   func requireOperands(_ count: Int, _ message: String) throws(CommandFailure) {
     if operands.count != count { throw CommandFailure(.badArguments, message) }
+  }
+
+  func requireOneOperand(_ message: String) throws(CommandFailure) -> String {
+    try requireOperands(1, message)
+    return operands[0]
   }
 }
 

@@ -161,8 +161,7 @@ extension CommandSession {
       console.write(Bytes("Defragmenting \(GoStringFormatting.quoted(endpoint))\n"))
       slowConfiguration.endpoints = [endpoint]
       _ = try await ImportStoreClient(endpoint, try makeClient(slowConfiguration)).call {
-        (client) async throws(StoreError) in
-        try await client.defragment()
+        (client) async throws(StoreError) in try await client.defragment()
       }
       console.write(Bytes("Defragmented \(GoStringFormatting.quoted(endpoint))\n"))
     }

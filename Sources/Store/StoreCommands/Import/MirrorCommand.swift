@@ -107,14 +107,12 @@ struct MirrorTransactionBuilder {
         transactions.append(TxnRequest())
         bytes = kv.encodedLength
       }
-      let key = Bytes(joining: [
-        destinationPrefix, kv.key.dropFirst(min(prefix.count, kv.key.count)),
-      ])
-      transactions[transactions.count - 1].success.append(
-        RequestOp(
-          request: event.type == .delete
-            ? .deleteRange(DeleteRangeRequest(key: key))
-            : .put(PutRequest(key: key, value: kv.value))))
+      let suffix = kv.key.dropFirst(min(prefix.count, kv.key.count))
+      let key = Bytes(joining: [destinationPrefix, suffix])
+      let request: RequestOp.Request =
+        event.type == .delete
+        ? .deleteRange(DeleteRangeRequest(key: key)) : .put(PutRequest(key: key, value: kv.value))
+      transactions[transactions.count - 1].success.append(RequestOp(request: request))
       previous = kv
     }
     return transactions

@@ -29,7 +29,7 @@ struct StoreImport {
   /// The number of ticks for which etcd must have no writes before the cut-over.
   private static let requiredIdleTicks = 10
 
-  private enum Input: Sendable {
+  private enum ImportEvent: Sendable {
     case events([Event])
     case enter
     case endOfInput
@@ -134,7 +134,7 @@ struct StoreImport {
 
   /// Applies etcd's changes until the cut-over is requested and etcd is idle.
   private mutating func applyChangesUntilCutover(waitsForEnter: Bool) async throws(CommandFailure) {
-    let (inputs, sink) = AsyncStream<Input>.makeStream()
+    let (inputs, sink) = AsyncStream<ImportEvent>.makeStream()
     let inputTask = Task { [source, console, revision] in
       await Self.forwardInputs(sink, from: source, after: revision, waitsForEnter ? console : nil)
     }
@@ -169,7 +169,8 @@ struct StoreImport {
   }
 
   private static func forwardInputs(
-    _ sink: AsyncStream<Input>.Continuation, from source: ImportStoreClient, after revision: Int64,
+    _ sink: AsyncStream<ImportEvent>.Continuation, from source: ImportStoreClient,
+    after revision: Int64,
     _ console: CommandConsole?
   ) async {
     let request = WatchCreateRequest(
