@@ -18,27 +18,25 @@ extension Command {
     operands: addOnNames
   ) {
     .forClusterCommand("keelson addon list", operands: "[NAME...]")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let named = try values.operands.map(AddOn.named)
-      var listing = AddOnListing()
-      for addOn in named.isEmpty ? AddOn.all : named {
-        let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
-        let session = try AddOnSession(host, timeout: .zero, loop: loop)
-        let record = try await session.objects.readRecord()
-        var problem: String?
-        if let record, record.state == .enabled {
-          problem = try await session.healthProblem(of: record)
-        }
-        listing.add(addOn, record: record, failure: problem)
+  } runOnCluster: { values, plan, directory, loop in
+    let named = try values.operands.map(AddOn.named)
+    var listing = AddOnListing()
+    for addOn in named.isEmpty ? AddOn.all : named {
+      let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
+      let session = try AddOnSession(host, timeout: .zero, loop: loop)
+      let record = try await session.objects.readRecord()
+      var problem: String?
+      if let record, record.state == .enabled {
+        problem = try await session.healthProblem(of: record)
       }
-      printOutput(TextTable.kubectl.text(listing.overview), terminator: "")
-      if !named.isEmpty {
-        printOutput("\n" + TextTable.kubectl.text(listing.settings), terminator: "")
-      }
-      if !listing.notes.isEmpty { printOutput("\n" + listing.notes.joined(separator: "\n")) }
-      return listing.isHealthy ? 0 : 1
+      listing.add(addOn, record: record, failure: problem)
     }
+    printOutput(TextTable.kubectl.text(listing.overview), terminator: "")
+    if !named.isEmpty {
+      printOutput("\n" + TextTable.kubectl.text(listing.settings), terminator: "")
+    }
+    if !listing.notes.isEmpty { printOutput("\n" + listing.notes.joined(separator: "\n")) }
+    return listing.isHealthy ? 0 : 1
   }
 
   private static let addOnEnable = Command(

@@ -45,19 +45,14 @@ extension AddOnHostFiles {
     try Files.update(kubeconfig, to: makeKubeconfig(to: server).encoded)
   }
 
-  /// The kubeconfig refers to files, so that a running process picks up renewed certificates.
+  /// Returns a kubeconfig that refers to files, so that a process reloads renewed certificates.
   private func makeKubeconfig(to server: ClusterAPIServer) -> Kubeconfig {
-    func certificateFilePath(_ name: String) -> JSONValue {
-      .string("\(certificateDirectory)/\(name)")
-    }
+    func file(_ name: String) -> JSONValue { .string("\(certificateDirectory)/\(name)") }
     let name = JSONValue.string(Kubeconfig.name)
     let cluster: JSONValue = [
-      "server": .string(server.url), "certificate-authority": certificateFilePath("ca.crt"),
+      "server": .string(server.url), "certificate-authority": file("ca.crt"),
     ]
-    let user: JSONValue = [
-      "client-certificate": certificateFilePath("api.crt"),
-      "client-key": certificateFilePath("api.key"),
-    ]
+    let user: JSONValue = ["client-certificate": file("api.crt"), "client-key": file("api.key")]
     return Kubeconfig(value: [
       "apiVersion": "v1", "kind": "Config", "current-context": name,
       "clusters": [["name": name, "cluster": cluster]], "users": [["name": name, "user": user]],

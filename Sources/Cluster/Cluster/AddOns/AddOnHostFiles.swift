@@ -53,7 +53,7 @@ public struct AddOnHostFiles {
     return try AddOnInstallation(decoding: try Files.read(installationFile), file: installationFile)
   }
 
-  /// Chooses a port and a password.
+  /// Returns the settings of a new installation, with a free port and a random password.
   func newInstallation() throws -> AddOnInstallation {
     let port = try addOn.preferredPort.map { preferred in
       guard let free = (preferred ... .max).first(where: isFree) else {
@@ -69,7 +69,7 @@ public struct AddOnHostFiles {
     !plan.ports.contains(port) && Socket.isFree(port, at: .anyV4)
   }
 
-  /// Returns the context without the image, which only the API objects need.
+  /// Returns the inputs of the add-on's bundle, except the image, which only the API objects need.
   func makeContext(_ installation: AddOnInstallation) -> AddOnContext {
     var context = AddOnContext()
     context.clusterDirectory = directory.path

@@ -7,7 +7,7 @@ public import KubeClient
 public import KubeClientCore
 import Linux
 
-/// Reads, writes and removes the record and the objects of one add-on, through the API.
+/// Reads, writes and removes the `AddOnRecord` and the objects of one add-on, through the API.
 struct AddOnObjectClient {
   let addOn: String
   let api: APIClient
@@ -23,7 +23,7 @@ struct AddOnObjectClient {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
-  /// With `isNew`, fails if another host has created the record concurrently.
+  /// Writes the add-on's ConfigMap. With `isNew`, fails if another host has just created it.
   func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
     guard isNew else { return try await apply(record.configMap, at: recordAddress) }
     try await api.create(record.configMap, in: recordAddress.collectionPath)
@@ -57,7 +57,7 @@ struct AddOnObjectClient {
       do {
         cache.apply(.listed(try await api.list(collection.path)), to: collection)
       } catch {
-        // An earlier run may have removed the object's CustomResourceDefinition.
+        // An interrupted `disable` may have removed the object's CustomResourceDefinition.
         guard error.status == 404 else { throw error }
       }
     }

@@ -19,12 +19,8 @@ struct AddOnProcesses {
   /// The processes that should run, each with its name and its arguments to `keelson`.
   var desired: [(name: String, arguments: [String])] {
     AddOnHostFiles.enabledAddOns(plan, in: directory).compactMap { host, bundle in
-      bundle.process.map {
-        (
-          host.processName,
-          UnprivilegedStart.addingUnprivilegedFlag(for: $0.arguments, in: directory)
-        )
-      }
+      guard let arguments = bundle.process?.arguments else { return nil }
+      return (host.processName, UnprivilegedStart.addingFlag(to: arguments, in: directory))
     }
   }
 

@@ -52,7 +52,7 @@ extension AddOnSession {
     }
   }
 
-  /// A node releases an image shortly after the pod is removed from the API.
+  /// Retries, because a node releases an image shortly after the pod is removed from the API.
   private func removeImages() async throws {
     try await loop.pollUntil(within: objects.timeLeft) {
       CommandError(

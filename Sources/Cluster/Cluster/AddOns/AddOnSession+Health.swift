@@ -19,7 +19,7 @@ extension AddOnSession {
     return try await processProblem(record)
   }
 
-  /// Throws the current problem at the deadline.
+  /// Waits until the add-on is healthy. At the deadline, throws its current problem.
   func awaitHealth(of record: AddOnRecord) async throws {
     for address in record.objects { try await awaitHealth(of: address) }
     var lastProblem: String?
@@ -71,7 +71,7 @@ extension AddOnSession {
     }
   }
 
-  /// For a workload, the result includes the problem of one of its pods.
+  /// Returns why an object is unhealthy, and for a workload also why one of its pods is waiting.
   private func healthProblem(of address: ObjectAddress) async throws -> String? {
     let object = try await objects.api.get(address.path)
     guard let healthProblem = address.unhealthyReason(of: object) else { return nil }

@@ -6,8 +6,7 @@ public import EventLoop
 import KubeClient
 import Linux
 
-/// One run of `keelson addon` for one add-on, which manages its files on this host and its objects
-/// in the cluster.
+/// Manages one add-on's files on this host and its objects in the cluster, for `keelson addon`.
 public struct AddOnSession {
   let host: AddOnHostFiles
   let objects: AddOnObjectClient

@@ -28,9 +28,7 @@ extension ClusterPlan {
   /// registry.
   public func registryAccess(in directory: ClusterDirectory) -> TLSSettings {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
-    let credentials = TLSCredentials(
-      certificateFile: directory.certificateFile(leaf),
-      privateKeyFile: directory.privateKeyFile(leaf))
+    let credentials = directory.credentials(leaf)
     return .client(
       credentials, trustedFile: caBundlePath(.api, in: directory), protocols: ["http/1.1"])
   }

@@ -16,12 +16,10 @@ extension Command {
     summary: "Delete unused image layers from the registry while it runs."
   ) {
     .forClusterCommand("keelson registry collect")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, directory, loop in
-      printOutput(
-        try await RegistryClient(plan: plan, directory: directory, loop: loop).collectGarbage())
-      return 0
-    }
+  } runOnCluster: { _, plan, directory, loop in
+    printOutput(
+      try await RegistryClient(plan: plan, directory: directory, loop: loop).collectGarbage())
+    return 0
   }
 
   private static let registryServe = Command(
@@ -40,24 +38,22 @@ extension Command {
       help: "how long to protect newly pushed or recently used image layers from garbage "
         + "collection; must be longer than the slowest image push")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      func positiveDuration(_ flag: String) -> Duration? {
-        values.duration(flag) > .zero ? values.duration(flag) : nil
-      }
-      let retention = RetentionPolicy(
-        pushWindow: values.duration("push-window"), untagged: positiveDuration("keep-untagged"))
-      do {
-        try RegistrySupervisor(
-          retention: retention, loop: try EventLoop(), logger: Logger("registry")
-        ).run(collectingEvery: positiveDuration("collect-every"))
-        return 0
-      } catch {
-        printError(
-          "Error: cannot run the registry server: \(error)\n  -> this command works only in the "
-            + "registry pod; to start the registry, run 'keelson addon enable registry'")
-        return 1
-      }
+  } runWithValues: { values in
+    func positiveDuration(_ flag: String) -> Duration? {
+      values.duration(flag) > .zero ? values.duration(flag) : nil
+    }
+    let retention = RetentionPolicy(
+      pushWindow: values.duration("push-window"), untagged: positiveDuration("keep-untagged"))
+    do {
+      try RegistrySupervisor(
+        retention: retention, loop: try EventLoop(), logger: Logger("registry")
+      ).run(collectingEvery: positiveDuration("collect-every"))
+      return 0
+    } catch {
+      printError(
+        "Error: cannot run the registry server: \(error)\n  -> this command works only in the "
+          + "registry pod; to start the registry, run 'keelson addon enable registry'")
+      return 1
     }
   }
 }

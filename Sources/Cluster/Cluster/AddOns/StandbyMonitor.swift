@@ -25,8 +25,8 @@ struct StandbyMonitor {
     let host = AddOnHostFiles(addOn: addOn, plan: plan, directory: directory)
     let isStandby = Files.exists(host.standbyMarker)
     guard try isStandby || host.readInstallation() == nil else { return Self.interval }
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    let (record, live) = try await store.closingAfter { () -> (AddOnRecord?, Set<String>) in
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let (record, live) = try await access.withStore { store -> (AddOnRecord?, Set<String>) in
       let record = try await store.addOnRecords().first { $0.name == addOn.name }
       return (record, record == nil ? [] : try await LeaderElections.read(store.client).hosts)
     }
@@ -43,12 +43,12 @@ struct StandbyMonitor {
     return Self.interval
   }
 
-  /// Each step can be repeated after an interruption.
+  /// Installs and starts the standby monitor. Safe to repeat after an interruption.
   private func startMonitor(_ host: AddOnHostFiles, _ record: AddOnRecord) async throws {
     guard try ClusterProcesses(directory: directory).process(host.processName) == nil else {
       return
     }
-    let lock = try acquireLock()
+    let lock = try directory.acquireUpLock()
     logger.warn(
       "starting a standby monitor, because the monitor's host is down", ["host": record.host])
     try Files.makeDirectories(host.path)
@@ -63,7 +63,7 @@ struct StandbyMonitor {
 
   /// The monitor's data is kept, because it may belong to an earlier installation on this host.
   private func stopMonitor(_ host: AddOnHostFiles) throws {
-    let lock = try acquireLock()
+    let lock = try directory.acquireUpLock()
     logger.info("stopping the standby monitor")
     try host.deregister()
     try AddOnProcesses(plan: host.plan, directory: directory).stopProcess(host.processName)
@@ -71,8 +71,4 @@ struct StandbyMonitor {
     try lock.unlock()
   }
 
-  private func acquireLock() throws -> FileDescriptor {
-    try ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: StepPrinter())
-      .acquireLock()
-  }
 }

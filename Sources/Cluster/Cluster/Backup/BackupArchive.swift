@@ -20,13 +20,17 @@ final class BackupArchive {
   let clusterFiles: [String: Bytes]
   /// Nil if the backup was taken without `--volumes`, or if its index is invalid.
   let volumeIndex: VolumeIndex?
-  /// The reasons why the backup lacks some `HostDataDirectory`.
+  /// The reasons why the backup lacks the cluster history or the data of an add-on.
   let omittedHostData: [String]
   private let reader: BackupReader
 
   private static let clusterFilesBytesMax = 64 << 20
 
   var isEncrypted: Bool { reader.makeKey != nil }
+  var snapshotBytes: UInt64 {
+    entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
+  }
+
   var omittedVolumes: OmittedVolumes? {
     OmittedVolumes(
       claims: volumeIndex?.omittedClaims ?? [], failure: volumeIndex?.failures.values.min())
@@ -58,14 +62,12 @@ final class BackupArchive {
     var files: [String: Bytes] = [:]
     var index: VolumeIndex?
     var omitted: [String] = []
-    var (entry, contents, remainingBytes) = (
-      Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax
-    )
+    var (entry, contents) = (Entry(path: ""), ByteBuffer())
+    var remainingBytes = Self.clusterFilesBytesMax
     manifest = try reader.readArchive(step: "verifying") { event in
       let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
-      let (isIndex, isOmissions) = (
-        entry.path == VolumeBackup.indexPath, entry.path == HostDataDirectory.omissionsPath
-      )
+      let isIndex = entry.path == VolumeBackup.indexPath
+      let isOmissions = entry.path == HostDataDirectory.omissionsPath
       switch event {
       case .begin(let path): entry = Entry(path: path)
       case .contents(let bytes):
@@ -134,7 +136,9 @@ private final class BackupReader {
     do {
       while true {
         var events: [BackupDecoder.Event] = []
-        let chunk = try readChunk(at: offset)
+        let chunk = try CommandError.withContext("cannot read the backup \(name)") {
+          try file.read(1 << 20, at: offset)
+        }
         let manifest = chunk.isEmpty ? try decoder.finish(into: &events) : nil
         try decoder.receive(chunk, into: &events)
         try events.forEach(body)
@@ -147,11 +151,4 @@ private final class BackupReader {
     }
   }
 
-  private func readChunk(at offset: UInt64) throws -> Bytes {
-    do {
-      return try file.read(1 << 20, at: offset)
-    } catch {
-      throw CommandError("cannot read the backup \(name): \(error)")
-    }
-  }
 }

@@ -19,51 +19,47 @@ extension Command {
     flags.declare("volumes", .boolean, help: "include the data of PersistentVolumes")
     S3Flags.declare(in: &flags)
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        guard values.operands.count <= 1 else {
-          throw InvalidFlagError("expected at most one file")
-        }
-        let steps = StepPrinter()
-        if values.boolean("verify") {
-          guard let path = values.operands.first else {
-            throw InvalidFlagError("--verify: expected a file")
-          }
-          printOutput(
-            try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
-          return 0
-        }
-        let directory = try ClusterDirectory(clusterPath(values))
-        let (passphrase, volumes) = (try values.backupPassphrase(), values.boolean("volumes"))
-        var backup = ClusterBackup(
-          plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
-          passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
-        backup.keepsReserve = volumes
-        let stopped = try await TemporaryStoreMembers(ifNeededBy: backup)
-        defer { stopped?.stopAndRemoveFiles() }
-        backup.endpoints = stopped?.endpoints
-        let archive: BackupArchive
-        if let s3 = try S3Backup(values.operands.first, values: values) {
-          archive = try await s3.write(backup, includingVolumes: volumes)
-        } else {
-          let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
-          archive = try await backup.write(to: path, includingVolumes: volumes)
-        }
-        steps.printHeading(archive.summary)
-        archive.omittedVolumes?.warn(about: "the backup")
-        if passphrase == nil, (try? directory.storeKey()) != nil {
-          printError(
-            "Warning: the store is encrypted at rest, but this backup is not; use --passphrase-file"
-          )
-        }
-        for reason in archive.omittedHostData {
-          printError("Warning: the backup does not contain \(reason)")
-        }
-        if stopped == nil { await backup.recordManualBackup(archive) }
-        return archive.omittedVolumes?.failure == nil && archive.omittedHostData.isEmpty ? 0 : 1
-      }
+  } runAsync: { values, loop in
+    guard values.operands.count <= 1 else {
+      throw InvalidFlagError("expected at most one file")
     }
+    let steps = StepPrinter()
+    if values.boolean("verify") {
+      guard let path = values.operands.first else {
+        throw InvalidFlagError("--verify: expected a file")
+      }
+      printOutput(
+        try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
+      return 0
+    }
+    let directory = try ClusterDirectory(clusterPath(values))
+    let (passphrase, volumes) = (try values.backupPassphrase(), values.boolean("volumes"))
+    var backup = ClusterBackup(
+      plan: try ClusterPlan.existing(in: directory), directory: directory, loop: loop,
+      passphrase: passphrase, overwrites: values.boolean("overwrite"), steps: steps)
+    backup.keepsReserve = volumes
+    let stopped = try await TemporaryStoreMembers(ifNeededBy: backup)
+    defer { stopped?.stopAndRemoveFiles() }
+    backup.endpoints = stopped?.endpoints
+    let archive: BackupArchive
+    if let s3 = try S3Backup(values.operands.first, values: values) {
+      archive = try await s3.write(backup, includingVolumes: volumes)
+    } else {
+      let path = try backupPath(values.operands.first, isEncrypted: passphrase != nil)
+      archive = try await backup.write(to: path, includingVolumes: volumes)
+    }
+    steps.printHeading(archive.summary)
+    archive.omittedVolumes?.warn(about: "the backup")
+    if passphrase == nil, (try? directory.storeKey()) != nil {
+      printError(
+        "Warning: the store is encrypted at rest, but this backup is not; use --passphrase-file"
+      )
+    }
+    for reason in archive.omittedHostData {
+      printError("Warning: the backup does not contain \(reason)")
+    }
+    if stopped == nil { await backup.recordManualBackup(archive) }
+    return archive.omittedVolumes?.failure == nil && archive.omittedHostData.isEmpty ? 0 : 1
   }
 }
 
@@ -76,7 +72,7 @@ private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String 
   let path = operand ?? "."
   switch (try? Files.status(path))?.kind {
   case .directory:
-    let time = Machine.wallTime().rfc3339.filter { $0 != "-" && $0 != ":" }
+    let time = Machine.wallTime().basicFormat
     return try resolvedDirectory(path) + "/keelson-\(time).tar" + (isEncrypted ? ".enc" : "")
   case nil, .file: return try absolutePath(path)
   default: throw CommandError("cannot create the backup \(path): it is not a regular file")

@@ -22,15 +22,13 @@ struct BackupPassphrase: Sendable {
   /// Reads a passphrase or a random key.
   init(file path: String) throws {
     var bytes: [UInt8] = []
-    do throws(Errno) {
+    try CommandError.withContext("cannot read the passphrase file \(path)") {
       let file = try Files.open(path, .read)
       while bytes.count <= Self.bytesMax, case let piece = try file.read(Self.bytesMax),
         !piece.isEmpty
       {
         bytes += piece.array
       }
-    } catch {
-      throw CommandError("cannot read the passphrase file \(path): \(error)")
     }
     contents = Bytes(bytes)
     guard !secret.isEmpty, bytes.count <= Self.bytesMax else {

@@ -10,10 +10,8 @@ final class BackupSource {
   private(set) var passphrase: BackupPassphrase?
 
   init(path: String, name: String, passphrase: BackupPassphrase? = nil) throws {
-    do throws(Errno) {
-      file = try Files.open(path, [.read, .nonblocking])
-    } catch {
-      throw CommandError("cannot read the backup \(name): \(error)")
+    file = try CommandError.withContext("cannot read the backup \(name)") {
+      try Files.open(path, [.read, .nonblocking])
     }
     (self.name, self.passphrase) = (name, passphrase)
   }

@@ -22,11 +22,7 @@ final class BackupWriter {
     let cause: any Error
 
     static func wrappingErrors(_ body: () throws -> Void) throws {
-      do {
-        try body()
-      } catch {
-        throw Failure(cause: error)
-      }
+      do { try body() } catch { throw Failure(cause: error) }
     }
   }
 
@@ -40,11 +36,9 @@ final class BackupWriter {
     let key = passphrase.map { PassphraseCipher($0, parameters) }
     // Each writer has a file of its own, so that it never writes into another's archive.
     let partialPath = "\(path).\(Hex.encode(SecureRandom.bytes(4)))\(Self.partialSuffix)"
-    do throws(Errno) {
+    file = try CommandError.withContext("cannot create the backup \(path)") {
       try Files.removeOnTermination(partialPath)
-      file = try Files.open(partialPath, [.write, .create, .exclusive], mode: 0o600)
-    } catch {
-      throw CommandError("cannot create the backup \(path): \(error)")
+      return try Files.open(partialPath, [.write, .create, .exclusive], mode: 0o600)
     }
     (self.path, self.partialPath, self.key, self.steps) = (path, partialPath, key, steps)
     encoder = BackupEncoder(manifest, key: key.map { (parameters, $0) }) { Digest(.sha256) }
@@ -73,19 +67,17 @@ final class BackupWriter {
   func finish(overwrites: Bool) throws -> BackupArchive {
     try encoder.finish()
     try flush()
-    try withWriteErrorContext { () throws(Errno) in try file.sync() }
+    try withWriteErrorContext { try file.sync() }
     let archive = try BackupArchive(
       path: partialPath, name: path, makeKey: key.map { key in { _ in key } }, steps: steps)
     // Unlike a rename, a link fails if the name exists. Some file systems have no links.
     if overwrites || (try? Files.makeHardLink(path, to: partialPath)) == nil {
       if !overwrites { try Self.requirePathUnused(path) }
-      try withWriteErrorContext { () throws(Errno) in try Files.rename(partialPath, to: path) }
+      try withWriteErrorContext { try Files.rename(partialPath, to: path) }
     } else {
-      try withWriteErrorContext { () throws(Errno) in try Files.remove(partialPath) }
+      try withWriteErrorContext { try Files.remove(partialPath) }
     }
-    try withWriteErrorContext { () throws(Errno) in
-      try Files.syncDirectory(Files.directory(of: path))
-    }
+    try withWriteErrorContext { try Files.syncDirectory(Files.directory(of: path)) }
     return archive
   }
 
@@ -101,16 +93,12 @@ final class BackupWriter {
       if keepsReserve {
         try BackupDiskReserve.requireFreeSpace(writing: piece.count, to: Files.directory(of: path))
       }
-      try withWriteErrorContext { () throws(Errno) in try file.write(piece) }
+      try withWriteErrorContext { try file.write(piece) }
     }
   }
 
-  private func withWriteErrorContext(_ body: () throws(Errno) -> Void) throws {
-    do {
-      try body()
-    } catch {
-      throw CommandError("cannot write the backup \(path): \(error)")
-    }
+  private func withWriteErrorContext(_ body: () throws -> Void) throws {
+    try CommandError.withContext("cannot write the backup \(path)", body)
   }
 }
 

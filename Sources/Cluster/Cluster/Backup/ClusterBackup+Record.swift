@@ -11,9 +11,7 @@ extension ClusterBackup {
   func recordManualBackup(_ archive: BackupArchive) async {
     // A store without a cluster contains only the user's keys.
     guard !plan.isStoreOnly else { return }
-    let (host, time) = (
-      plan.membership?.host.name ?? BackupRecord.singleHost, archive.manifest.created
-    )
+    let (host, time) = (plan.hostName, archive.manifest.created)
     var record = BackupRecord(host: host, interval: nil, since: time)
     record.lastSuccess = BackupRecord.Success(
       time: time, location: archive.name, sizeBytes: Int64(clamping: archive.sizeBytes),
@@ -21,9 +19,7 @@ extension ClusterBackup {
     let put = PutRequest(
       key: Bytes(BackupRecord.key(of: host) + "/manual"), value: Bytes(record.json.text()))
     do {
-      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
-      let store = HostStore(try access.client(timeout: .seconds(2)))
-      _ = try await store.closingAfter { try await store.client.put(put) }
+      _ = try await access.withStore(timeout: .seconds(2)) { try await $0.client.put(put) }
     } catch {
       printError(
         "Warning: the backup is complete, but it cannot be recorded in the store: \(error)")

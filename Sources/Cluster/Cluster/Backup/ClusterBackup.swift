@@ -22,10 +22,9 @@ struct ClusterBackup {
   /// The client URLs of a `TemporaryStoreMembers`, to use instead of the cluster's members.
   var endpoints: [String]?
 
-  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
-  /// `addEntries` can add entries below `BackupFormat.volumesPrefix`. It gets the client URLs of
-  /// the store.
+  /// `addEntries` gets the store's client URLs, and can write below `BackupFormat.volumesPrefix`.
   func write(
     to path: String, addEntries: (BackupWriter, [String]) async throws -> Void = { _, _ in }
   ) async throws -> BackupArchive {
@@ -41,9 +40,8 @@ struct ClusterBackup {
       path: path, manifest: manifest, passphrase: passphrase, steps: steps)
     writer.keepsReserve = keepsReserve
     try writer.beginEntry(BackupFormat.snapshotPath)
-    let store = HostStore(try access.client([endpoint]))
-    try await store.closingAfter {
-      try await Self.readSnapshot(from: store.client, write: writer.write)
+    try await access.withStore([endpoint]) {
+      try await Self.readSnapshot(from: $0.client, write: writer.write)
     }
     steps?.printStep("store", "saved revision \(revision) from \(endpoint)")
     // The files are read second, so that the host history includes every host in the snapshot.
@@ -73,14 +71,10 @@ struct ClusterBackup {
       await client.close()
     }
     // A member that still runs with the data from before a restore has a lower revision.
-    func revisionAndAppliedIndex(_ status: StatusResponse) -> (Int64, UInt64) {
+    func progress(_ status: StatusResponse) -> (Int64, UInt64) {
       (status.header?.revision ?? 0, status.raftAppliedIndex)
     }
-    guard
-      let newest = statuses.max(by: {
-        revisionAndAppliedIndex($0.response) < revisionAndAppliedIndex($1.response)
-      })
-    else {
+    guard let newest = statuses.max(by: { progress($0.response) < progress($1.response) }) else {
       throw CommandError(
         "cannot back up the cluster: no store member is responding: \(failure)",
         advice: "start the cluster with '\(plan.startCommand)'")

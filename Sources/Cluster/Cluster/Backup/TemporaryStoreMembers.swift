@@ -23,9 +23,7 @@ final class TemporaryStoreMembers {
   init?(ifNeededBy backup: ClusterBackup) async throws {
     let (plan, directory) = (backup.plan, backup.directory)
     let running = try ClusterProcesses(directory: directory)
-    let members = plan.members.filter {
-      MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists
-    }
+    let members = plan.members.filter { directory.data(of: $0).exists }
     func isHostStopped() throws -> Bool {
       try !running.isSupervised()
         && (members.map(\.name) + plan.nodes).allSatisfy { try running.process($0) == nil }
@@ -34,10 +32,8 @@ final class TemporaryStoreMembers {
     var others = backup
     others.endpoints = plan.otherEndpoints
     if (try? await others.mostUpToDateMember()) != nil { return nil }
-    access = StoreAccess(plan: plan, directory: directory, loop: backup.loop)
-    lock = try ClusterStart(
-      directory: directory, loop: backup.loop, options: try .empty(), steps: StepPrinter()
-    ).acquireLock()
+    access = backup.access
+    lock = try directory.acquireUpLock()
     // The host may have started before the lock was taken.
     guard try isHostStopped() else { return nil }
     do {
@@ -105,8 +101,7 @@ final class TemporaryStoreMembers {
           "if the store is encrypted, check \(access.directory.privateKeyFile("store-encryption")); "
           + "otherwise take the backup on another host")
     }
-    let store = HostStore(try access.client([url], timeout: .seconds(1)))
-    _ = try await store.closingAfter {
+    _ = try await access.withStore([url], timeout: .seconds(1)) { store in
       try await access.loop.pollUntil(within: .seconds(120), failure) { () -> Bool? in
         if try process.reapIfExited() != nil {
           processes.removeLast()

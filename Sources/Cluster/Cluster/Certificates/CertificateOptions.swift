@@ -26,9 +26,8 @@ struct CertificateOptions {
     if let leafValidity { settings.leafValidity = leafValidity }
     if let caValidity { settings.caValidity = caValidity }
     if let validationError = settings.validationError {
-      let (leaf, authority) = (
-        Self.formatDuration(settings.leafValidity), Self.formatDuration(settings.caValidity)
-      )
+      let leaf = Self.formatDuration(settings.leafValidity)
+      let authority = Self.formatDuration(settings.caValidity)
       throw InvalidFlagError(
         "cannot use --certificate-validity \(leaf) and --ca-validity \(authority): \(validationError)"
       )

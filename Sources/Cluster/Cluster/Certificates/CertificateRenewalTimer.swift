@@ -21,9 +21,7 @@ final class CertificateRenewalTimer {
   private static let retryDelay = Duration.seconds(30)
 
   init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
-    self.directory = directory
-    self.loop = loop
-    self.logger = logger
+    (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
   /// Schedules a sync, because the validity settings may have changed. It is delayed because `up`
@@ -42,10 +40,8 @@ final class CertificateRenewalTimer {
     let now = Machine.wallTime()
     let idlePeriod = idlePeriod.flatMap { $0.contains(now) ? $0 : nil } ?? sync(at: now)
     self.idlePeriod = idlePeriod
-    scheduleCheck(
-      after: min(
-        Self.clockCheckInterval,
-        .milliseconds(idlePeriod.upperBound.milliseconds - now.milliseconds)))
+    let remaining = Duration.milliseconds(idlePeriod.upperBound.milliseconds - now.milliseconds)
+    scheduleCheck(after: min(Self.clockCheckInterval, remaining))
   }
 
   private func sync(at now: WallTime) -> Range<WallTime> {
@@ -64,12 +60,10 @@ final class CertificateRenewalTimer {
       if outcome.issuedCount > 0 {
         logger.info("certificates renewed", ["count": outcome.issuedCount])
       }
-      return
-        now..<max(
-          timeFromNow(by: .seconds(1)), min(outcome.nextDue, timeFromNow(by: Self.idlePeriodMax)))
+      let due = min(outcome.nextDue, timeFromNow(by: Self.idlePeriodMax))
+      return now..<max(timeFromNow(by: .seconds(1)), due)
     } catch {
-      let reason = (error as? CommandError)?.message ?? "\(error)"
-      logger.error("failed to renew certificates", ["error": reason])
+      logger.error("failed to renew certificates", ["error": error.messageWithoutAdvice])
       return now..<timeFromNow(by: Self.retryDelay)
     }
   }

@@ -45,8 +45,7 @@ struct CertificateSync {
   /// Runs under a lock, because `up`, `certs` and the supervisor may run concurrently. A failure in
   /// one trust domain does not block the others, and is thrown at the end.
   func run() throws -> Outcome {
-    let lock = try Files.open(directory.pkiLock, [.write, .create], mode: 0o600)
-    try lock.lock()
+    let lock = try Files.acquireLock(directory.pkiLock)
     let now = Machine.wallTime()
     var outcome = Outcome()
     var failures: [CommandError] = []

@@ -20,10 +20,8 @@ struct CertificateTable {
     for domain in plan.domains {
       if !plan.hasCAKeys {
         for authority in try files.readCertificates(domain.caName) {
-          rows.append(
-            row(
-              domain.caName, domain, authority.lifetime,
-              next: "managed by the control plane hosts"))
+          let next = "managed by the control plane hosts"
+          rows.append(row(domain.caName, domain, authority.lifetime, next: next))
         }
       } else if let authorities = try TrustDomainCAs(reading: domain, from: files) {
         addCARows(authorities.rotationState, of: domain, under: plan.certificateValidity)
@@ -64,10 +62,8 @@ struct CertificateTable {
     _ name: String, _ domain: TrustDomain, _ lifetime: CertificateLifetime?, next: String
   ) {
     isHealthy = isHealthy && lifetime.map { $0.end > now && !$0.startsInFuture(at: now) } == true
-    rows.append(
-      lifetime.map { row(name, domain, $0, next: next) } ?? [
-        name, domain.title, "-", "missing or damaged", "-",
-      ])
+    let missing = [name, domain.title, "-", "missing or damaged", "-"]
+    rows.append(lifetime.map { row(name, domain, $0, next: next) } ?? missing)
   }
 
   private func row(

@@ -13,90 +13,84 @@ extension Command {
 
   private static let certsList = Command(
     "list", aliases: ["check-expiration"],
-    summary: "List certificates; exit 1 if any is invalid or overdue for renewal.",
-    flags: { .forClusterCommand("keelson certs list") },
-    run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, directory, _ in
-        let table = try directory.withFilesLocked {
-          try CertificateTable(plan, directory: directory, now: Machine.wallTime())
-        }
-        printOutput(table.text, terminator: "")
-        return table.isHealthy ? 0 : 1
-      }
-    })
+    summary: "List certificates; exit 1 if any is invalid or overdue for renewal."
+  ) {
+    .forClusterCommand("keelson certs list")
+  } runOnCluster: { _, plan, directory, _ in
+    let table = try directory.withFilesLocked {
+      try CertificateTable(plan, directory: directory, now: Machine.wallTime())
+    }
+    printOutput(table.text, terminator: "")
+    return table.isHealthy ? 0 : 1
+  }
 
   private static let certsRenew = Command(
-    "renew", summary: "Renew all certificates and their keys now, except the CAs.",
-    flags: { .forClusterCommand("keelson certs renew") },
-    run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, directory, loop in
-        try requireOwnership(of: directory)
-        let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-          .run(renewsAll: true)
-        printSteps(outcome)
-        printOutput(
-          "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")
-        return 0
-      }
-    })
+    "renew", summary: "Renew all certificates and their keys now, except the CAs."
+  ) {
+    .forClusterCommand("keelson certs renew")
+  } runOnCluster: { _, plan, directory, loop in
+    try requireOwnership(of: directory)
+    let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
+      .run(renewsAll: true)
+    printSteps(outcome)
+    printOutput(
+      "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")
+    return 0
+  }
 
   private static let certsRotate = Command(
     "rotate-ca",
     summary: "Rotate the CAs in three steps; each run performs the next step.",
-    operands: .words(TrustDomain.allCases.map(\.caName)),
-    flags: {
-      var flags = FlagSet.forClusterCommand(
-        "keelson certs rotate-ca",
-        operands: "[\(TrustDomain.allCases.map(\.caName).joined(separator: "|"))]...")
-      flags.declare(
-        "force", .boolean,
-        help: "continue even if hosts have not applied the previous step and lose access")
-      return flags
-    },
-    run: { flags, arguments in
-      runOnCluster(flags, arguments) { values, plan, directory, loop in
-        let named = try values.operands.map { try domain(ofCA: $0, in: plan) }
-        try requireOwnership(of: directory)
-        let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-          .rotateCAs(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
-        printSteps(outcome)
-        let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(
-          \.step)
-        if steps.contains(.introduce) {
-          printOutput("Update every copy of the kubeconfig, then run this command again.")
-        } else if steps.contains(.promote) {
-          printOutput("Update every copy of the kubeconfig, and reissue user certificates.")
-          printOutput(
-            "Then run this command again to reject all certificates signed by the old CA.")
-        }
-        return 0
-      }
-    })
+    operands: .words(TrustDomain.allCases.map(\.caName))
+  ) {
+    var flags = FlagSet.forClusterCommand(
+      "keelson certs rotate-ca",
+      operands: "[\(TrustDomain.allCases.map(\.caName).joined(separator: "|"))]...")
+    flags.declare(
+      "force", .boolean,
+      help: "continue even if hosts have not applied the previous step and lose access")
+    return flags
+  } runOnCluster: { values, plan, directory, loop in
+    let named = try values.operands.map { try domain(ofCA: $0, in: plan) }
+    try requireOwnership(of: directory)
+    let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
+      .rotateCAs(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
+    printSteps(outcome)
+    let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(
+      \.step)
+    if steps.contains(.introduce) {
+      printOutput("Update every copy of the kubeconfig, then run this command again.")
+    } else if steps.contains(.promote) {
+      printOutput("Update every copy of the kubeconfig, and reissue user certificates.")
+      printOutput(
+        "Then run this command again to reject all certificates signed by the old CA.")
+    }
+    return 0
+  }
 
   private static let certsReplace = Command(
-    "replace-ca", summary: "Replace the CAs that have expired or are not valid yet.",
-    flags: { .forClusterCommand("keelson certs replace-ca") },
-    run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, directory, loop in
-        try requireOwnership(of: directory)
-        let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
-          .replaceInvalidAuthorities()
-        let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.caName)
-        guard !replaced.isEmpty else {
-          printOutput("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
-          return 0
-        }
-        // A host agent uploads newer CAs only when it connects or when the store changes.
-        _ = try ServerReconnection(directory: directory, loop: loop).restartHostAgent()
-        printOutput("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
-        printOutput(
-          plan.membership == nil
-            ? "Run 'keelson up' to start the cluster."
-            : "Copy \(directory.sharedCAsFile) to all other hosts, then run 'keelson up' on each host."
-        )
-        return 0
-      }
-    })
+    "replace-ca", summary: "Replace the CAs that have expired or are not valid yet."
+  ) {
+    .forClusterCommand("keelson certs replace-ca")
+  } runOnCluster: { _, plan, directory, loop in
+    try requireOwnership(of: directory)
+    let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
+      .replaceInvalidAuthorities()
+    let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.caName)
+    guard !replaced.isEmpty else {
+      printOutput("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
+      return 0
+    }
+    // A host agent uploads newer CAs only when it connects or when the store changes.
+    _ = try ServerReconnection(directory: directory, loop: loop).restartHostAgent()
+    printOutput("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
+    printOutput(
+      plan.membership == nil
+        ? "Run 'keelson up' to start the cluster."
+        : "Copy \(directory.sharedCAsFile) to all other hosts, then run 'keelson up' on each host."
+    )
+    return 0
+  }
 
   private static func requireOwnership(of directory: ClusterDirectory) throws {
     let owner = try Files.status(directory.clusterFile).owner

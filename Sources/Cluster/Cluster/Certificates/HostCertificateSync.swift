@@ -98,12 +98,10 @@ struct HostCertificateSync {
     try plan.requireControlPlane()
     // Prefer the members on other hosts. If this host's clock is wrong, that connection fails,
     // which prevents the host from changing the CAs.
-    let otherEndpoints = plan.otherEndpoints
-    let store = HostStore(
-      try StoreAccess(plan: plan, directory: directory, loop: loop)
-        .client(otherEndpoints.isEmpty ? plan.endpoints : otherEndpoints))
-    let deadline = Machine.now() + Self.pendingHostsTimeout
-    return try await store.closingAfter {
+    let endpoints = plan.otherEndpoints.isEmpty ? plan.endpoints : plan.otherEndpoints
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    return try await access.withStore(endpoints) { store in
+      let deadline = Machine.now() + Self.pendingHostsTimeout
       while true {
         do {
           return try await rotateCAs(domains, isForced: isForced, in: store)
@@ -161,7 +159,7 @@ struct HostCertificateSync {
     return outcome
   }
 
-  /// Returns a sync that works in a staging directory, so that its steps take effect atomically.
+  /// Returns a `CertificateSync` for a staging directory, so that the CAs change atomically.
   private func stagedSync() throws -> CertificateSync {
     let staging = try ClusterDirectory("\(directory.run)/draft-\(Machine.processID)")
     return CertificateSync(plan: plan, directory: staging, scope: .authorities)

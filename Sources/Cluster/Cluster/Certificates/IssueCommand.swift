@@ -11,27 +11,23 @@ import StoreClient
 
 extension Command {
   static let certsIssue = Command(
-    "issue", summary: "Issue a store client certificate for a custom reconciler (controller).",
-    flags: {
-      var flags = FlagSet.forClusterCommand("keelson certs issue", operands: "NAME")
-      flags.declare(
-        "desired", .text,
-        help: "key prefix in the store (etcd) where the reconciler reads the desired state; "
-          + "the certificate grants read-only access")
-      flags.declare(
-        "actual", .text,
-        help: "key prefix in the store (etcd) where the reconciler writes the actual state; "
-          + "the certificate grants read and write access")
-      flags.declare("out", .text, help: "directory for the certificate files (default ./NAME)")
-      return flags
-    },
-    run: { flags, arguments in
-      runOnCluster(flags, arguments) { values, plan, directory, loop in
-        let issuer = try ReconcilerCertificate(values, plan: plan, cluster: directory)
-        try await issuer.issue(loop: loop)
-        return 0
-      }
-    })
+    "issue", summary: "Issue a store client certificate for a custom reconciler (controller)."
+  ) {
+    var flags = FlagSet.forClusterCommand("keelson certs issue", operands: "NAME")
+    flags.declare(
+      "desired", .text,
+      help: "key prefix in the store (etcd) where the reconciler reads the desired state; "
+        + "the certificate grants read-only access")
+    flags.declare(
+      "actual", .text,
+      help: "key prefix in the store (etcd) where the reconciler writes the actual state; "
+        + "the certificate grants read and write access")
+    flags.declare("out", .text, help: "directory for the certificate files (default ./NAME)")
+    return flags
+  } runOnCluster: { values, plan, directory, loop in
+    try await ReconcilerCertificate(values, plan: plan, cluster: directory).issue(loop: loop)
+    return 0
+  }
 }
 
 /// The certificate role of one reconciler, and a directory with a client certificate for that role.
@@ -79,8 +75,7 @@ private struct ReconcilerCertificate {
   func issue(loop: EventLoop) async throws {
     let domain = plan.effectiveDomain(for: .storeClients)
     // The lock also prevents concurrent runs of this command from overwriting each other's role.
-    let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
-    try lock.lock()
+    let lock = try Files.acquireLock(cluster.pkiLock)
     guard Files.exists(cluster.privateKeyFile(domain.caName)),
       let authorities = try TrustDomainCAs(reading: domain, from: PKIDirectory(cluster: cluster))
     else {
@@ -159,11 +154,9 @@ private struct ReconcilerCertificate {
       (Self.files.authority, try Files.read(plan.caBundlePath(.storeClients, in: cluster))),
       ("client.json", Bytes(clientFile.text(.indented) + "\n")),
     ]
-    do {
+    try CommandError.withContext("cannot write to \(directory)", advice: "choose another --out") {
       try Files.makeDirectories(directory)
       for (name, bytes) in contents { try Files.replace("\(directory)/\(name)", with: bytes) }
-    } catch {
-      throw CommandError("cannot write to \(directory): \(error)", advice: "choose another --out")
     }
   }
 }

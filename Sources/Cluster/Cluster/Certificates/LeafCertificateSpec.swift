@@ -26,7 +26,7 @@ struct LeafCertificateSpec {
   /// The file names of a host's client certificate for bootstrap servers, and of a bootstrap
   /// server's serving certificate.
   static let (hostFile, bootstrapServerFile) = ("hosts/client", "hosts/registrar")
-  /// The number of hollow nodes that share one serving certificate in a cluster without nodes.
+  /// The number of hollow (simulated) nodes that share one serving certificate.
   private static let hollowNodesMax = 1000
   /// The certificate of the hollow nodes. Its names are not checked, because they never change and
   /// the check would take a second.
@@ -104,11 +104,9 @@ struct LeafCertificateSpec {
 
   /// Returns the store client certificate of a node's agent, proxy and DNS server.
   static func storeClientSpec(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
-    plan.hasNodePorts
-      ? LeafCertificateSpec(
-        name: "nodes/\(node)", domain: .storeNodes, user: node, groups: ["node"])
-      : LeafCertificateSpec(
-        name: "clients/\(node)", domain: .storeClients, user: node, groups: ["node"])
+    LeafCertificateSpec(
+      name: (plan.hasNodePorts ? "nodes/" : "clients/") + node,
+      domain: plan.hasNodePorts ? .storeNodes : .storeClients, user: node, groups: ["node"])
   }
 
   /// Returns the store certificate of a component that the user starts without flags, or nil if

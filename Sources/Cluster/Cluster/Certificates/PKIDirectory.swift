@@ -4,7 +4,7 @@ import CommandKit
 import Cryptography
 import Linux
 
-/// Reads and writes the files of a cluster's `pki`. Each key is readable only by its owner.
+/// Reads and writes the files in a cluster's `pki` directory. Only a key's owner can read it.
 ///
 /// Every failure is a `CommandError` that names the file.
 struct PKIDirectory {
@@ -77,10 +77,8 @@ struct PKIDirectory {
   }
 
   func move(_ source: String, to target: String) throws {
-    do {
+    try CommandError.withContext("cannot replace \(target)") {
       try Files.rename(source, to: target)
-    } catch {
-      throw CommandError("cannot replace \(target): \(error)")
     }
   }
 
@@ -98,10 +96,8 @@ struct PKIDirectory {
     _ path: String, _ advice: String, _ parsed: ParsedFileCache<Value>
   ) throws -> Value? {
     guard let bytes = try readIfPresent(path) else { return nil }
-    do {
-      return try parsed.value(of: path, contents: bytes)
-    } catch {
-      throw CommandError("cannot parse \(path): \(error)", advice: advice)
+    return try CommandError.withContext("cannot parse \(path)", advice: advice) {
+      try parsed.value(of: path, contents: bytes)
     }
   }
 
@@ -115,12 +111,17 @@ struct PKIDirectory {
   }
 
   private func writeFile(_ path: String, mode: UInt32, _ encode: () throws -> Bytes) throws {
-    do {
+    try CommandError.withContext("cannot write \(path)") {
       try Files.makeDirectories(Files.directory(of: path))
       try Files.replace(path, with: try encode(), mode: mode)
-    } catch {
-      throw CommandError("cannot write \(path): \(error)")
     }
+  }
+}
+
+extension ClusterDirectory {
+  /// The paths of a certificate and its key by name, such as `clients/root`.
+  func credentials(_ name: String) -> TLSCredentials {
+    TLSCredentials(certificateFile: certificateFile(name), privateKeyFile: privateKeyFile(name))
   }
 }
 

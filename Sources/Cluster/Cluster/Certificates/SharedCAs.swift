@@ -18,6 +18,7 @@ struct SharedCAs: Hashable, Sendable {
   private let sealedKeys: Bytes
 
   private static let context = Bytes("authorities")
+  fileprivate static let keyAdvice = "copy pki/cluster.key from another control plane host"
 
   init(of plan: ClusterPlan, in directory: ClusterDirectory, key: SymmetricKey, generation: Int64)
     throws
@@ -51,9 +52,7 @@ struct SharedCAs: Hashable, Sendable {
   }
 
   static func load(in directory: ClusterDirectory) throws -> SharedCAs? {
-    guard Files.exists(directory.sharedCAsFile) else { return nil }
-    let stored = try Files.read(directory.sharedCAsFile)
-    return SharedCAs(try? JSONValue(parsing: stored))
+    SharedCAs(try Files.readJSON(directory.sharedCAsFile))
   }
 
   /// Saves this value as the host's copy unless that copy is newer, and updates the CA files to
@@ -104,16 +103,13 @@ struct SharedCAs: Hashable, Sendable {
     else {
       throw CommandError(
         "cannot decrypt the CA private keys: this host has the wrong encryption key "
-          + "(pki/cluster.key in the cluster directory)",
-        advice: "copy pki/cluster.key from another control plane host")
+          + "(pki/cluster.key in the cluster directory)", advice: Self.keyAdvice)
     }
     return keys
   }
 
   static var keyNames: [String] {
-    TrustDomain.allCases.flatMap {
-      [$0.caName, $0.caName + TrustDomainCAs.successorSuffix]
-    }
+    TrustDomain.allCases.flatMap { [$0.caName, $0.caName + TrustDomainCAs.successorSuffix] }
       + [PKIDirectory.serviceAccounts]
   }
 }
@@ -124,18 +120,14 @@ extension SymmetricKey {
     guard Files.exists(directory.clusterKey) else { return nil }
     let digits = try Files.read(directory.clusterKey).text.filter { !$0.isWhitespace }
     guard let key = Hex.decode(digits).flatMap(SymmetricKey.init) else {
-      throw CommandError(
-        "\(directory.clusterKey) is damaged",
-        advice: "copy pki/cluster.key from another control plane host")
+      throw CommandError("\(directory.clusterKey) is damaged", advice: SharedCAs.keyAdvice)
     }
     return key
   }
 
   static func requireClusterKey(in directory: ClusterDirectory) throws -> SymmetricKey {
     guard let key = try readClusterKey(in: directory) else {
-      throw CommandError(
-        "\(directory.clusterKey) is missing",
-        advice: "copy pki/cluster.key from another control plane host")
+      throw CommandError("\(directory.clusterKey) is missing", advice: SharedCAs.keyAdvice)
     }
     return key
   }

@@ -55,7 +55,8 @@ struct TrustDomainCAs {
     throws
   {
     (self.domain, self.files) = (domain, files)
-    signer = try Self.createCA(named: "keelson \(domain.title)", settings, now)
+    signer = try .create(
+      commonName: "keelson \(domain.title)", now: now, validity: settings.caValidity)
     try files.write(
       CertifiedKey(certificate: signer.certificate, key: signer.key), as: domain.caName)
   }
@@ -76,7 +77,8 @@ struct TrustDomainCAs {
     case .introduce:
       // Some clients try only the first CA with a given name, so each CA has a unique name.
       let name = "keelson \(domain.title) \(Hex.zeroPadded(Machine.randomUInt64()).prefix(8))"
-      let newCA = try Self.createCA(named: name, settings, now)
+      let newCA = try CertificateAuthority.create(
+        commonName: name, now: now, validity: settings.caValidity)
       try files.write(newCA.key, as: next)
       successor = newCA
     case .promote:
@@ -108,9 +110,4 @@ struct TrustDomainCAs {
     try files.write(withKeys + predecessors, as: domain.caName)
   }
 
-  private static func createCA(
-    named name: String, _ settings: CertificateValidity, _ now: WallTime
-  ) throws -> CertificateAuthority {
-    try CertificateAuthority.create(commonName: name, now: now, validity: settings.caValidity)
-  }
 }

@@ -11,33 +11,27 @@ extension Command {
       "production", .boolean,
       help: "also check the items of 'keelson help production'; run on a control plane host")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        let directory = try ClusterDirectory(clusterPath(values))
-        let plan = try ClusterPlan.read(directory)
-        if values.boolean("production") {
-          try ClusterPlan.existing(in: directory).requireControlPlane()
-        }
-        var report = DoctorReport()
-        await HostChecks(plan: plan, directory: directory).run(into: &report)
-        if let plan {
-          await ClusterChecks(
-            plan: plan, directory: directory, loop: loop,
-            isForProduction: values.boolean("production")
-          )
-          .run(into: &report)
-          if values.boolean("production") {
-            let store = StoreAccess(plan: plan, directory: directory, loop: loop)
-            await ProductionChecks(store: store).run(into: &report)
-          }
-        } else {
-          report.addResults(
-            "cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
-        }
-        printOutput("\n" + report.summary)
-        return report.failureCount == 0 ? 0 : 1
+  } runAsync: { values, loop in
+    let directory = try ClusterDirectory(clusterPath(values))
+    let plan = try ClusterPlan.read(directory)
+    let isForProduction = values.boolean("production")
+    if isForProduction { try ClusterPlan.existing(in: directory).requireControlPlane() }
+    var report = DoctorReport()
+    await HostChecks(plan: plan, directory: directory).run(into: &report)
+    if let plan {
+      await ClusterChecks(
+        plan: plan, directory: directory, loop: loop, isForProduction: isForProduction
+      )
+      .run(into: &report)
+      if isForProduction {
+        let store = StoreAccess(plan: plan, directory: directory, loop: loop)
+        await ProductionChecks(store: store).run(into: &report)
       }
+    } else {
+      report.addResults(
+        "cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
     }
+    printOutput("\n" + report.summary)
+    return report.failureCount == 0 ? 0 : 1
   }
 }

@@ -22,9 +22,8 @@ struct WorkloadChecks {
     var (view, receivers) = (ClusterView(), 0)
     var isRead = false
     await report.runCheck("objects") {
-      let connection = HostStore(try store.client())
-      let access = DirectObjectClient(client: connection.client)
-      try await connection.closingAfter {
+      try await store.withStore {
+        let access = $0.objects
         for kind in Self.kinds {
           for object in try await access.list(kind, in: nil).objects { _ = view.put(object) }
         }

@@ -15,7 +15,7 @@ extension ClusterTraffic {
     podPorts = plan.apiServers.map(\.port) + addOnPorts
     if !plan.nodes.isEmpty { podPorts.append(HostMembership.agentPort) }
     let hosts = try plan.otherHosts(in: directory)
-    self.hosts = hosts.map { IPRange(only: .v4($0.address)) }
+    self.hosts = hosts.map(\.addressRange)
     if plan.membership != nil {
       addPeers(hosts, of: plan, addOnPorts: addOnPorts)
       if try plan.roles.contains(.controlPlane) && JoinTokenExpiryFile(directory).isInFuture() {
@@ -49,9 +49,6 @@ extension ClusterTraffic {
   /// also accept outgoing connections.
   private mutating func addPeers(_ hosts: [Host], of plan: ClusterPlan, addOnPorts: [UInt16]) {
     guard let localHost = plan.membership?.host else { return }
-    func addressRanges(_ hosts: [Host]) -> [IPRange] {
-      hosts.map { IPRange(only: .v4($0.address)) }
-    }
     let member = ClusterPlan.Member(of: localHost, hasNodePort: !plan.hasSingleCA)
     let tcp = [
       member.portForNodes(at: localHost.address), HostMembership.apiPort,
@@ -59,13 +56,13 @@ extension ClusterTraffic {
     ]
     peers = [
       AllowedPeers(
-        "the cluster's hosts", ranges: addressRanges(hosts), tcp: tcp + addOnPorts,
+        "the cluster's hosts", ranges: hosts.map(\.addressRange), tcp: tcp + addOnPorts,
         udp: plan.network.overlay.udpPorts, acceptsIPIP: plan.network.overlay == .ipip)
     ]
     guard localHost.roles.isServer else { return }
     peers.append(
       AllowedPeers(
-        "store and control plane hosts", ranges: addressRanges(hosts.filter(\.roles.isServer)),
+        "store and control plane hosts", ranges: hosts.filter(\.roles.isServer).map(\.addressRange),
         tcp: [member.clientPort, member.peerPort],
         udp: plan.membership?.apiAddress == nil ? [] : [HostMembership.hostAgentPort]))
   }
@@ -83,8 +80,12 @@ extension ClusterTraffic.Network {
     if !plan.nodes.isEmpty { local = plan.podRanges(ofNode: 0).filter { $0.family == pods.family } }
     guard plan.network.overlay == .hostRoutes else { return }
     // The host list has no IPv6 addresses, so the hosts' IPv6 subnet is used instead.
-    remote = [pods] + (pods.family == .v4 ? hosts.map { IPRange(only: .v4($0.address)) } : nodes)
+    remote = [pods] + (pods.family == .v4 ? hosts.map(\.addressRange) : nodes)
   }
+}
+
+extension Host {
+  fileprivate var addressRange: IPRange { IPRange(only: .v4(address)) }
 }
 
 extension ClusterPlan {

@@ -14,7 +14,7 @@ final class FirewallMonitor {
   private let logger: Logger
   private var generation: UInt32?
   private var nextFullCheck = Machine.now()
-  /// The state in which each table was last found to be up to date.
+  /// The version and the desired rules with which each table was last found to be up to date.
   private var verified: [FirewallTable: State] = [:]
   private var lastErrors: [FirewallTable?: String] = [:]
   /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.
@@ -81,18 +81,17 @@ final class FirewallMonitor {
     }
   }
 
-  /// Logs a repeated error only once.
+  /// Runs `body`, and logs its error. A repeated error is reported as a problem instead.
   private func loggingErrors(of table: FirewallTable?, _ body: () throws -> Void) {
     do {
       try body()
       (lastErrors[table], persistentErrors[table]) = (nil, nil)
     } catch {
       guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else {
-        let commandError = error as? CommandError
+        let advice = (error as? CommandError)?.advice ?? ""
         persistentErrors[table] = OperationalProblem(
-          .other, "cannot update the host firewall: \(commandError?.message ?? "\(error)")",
-          fix: [commandError?.advice ?? "", "see 'keelson help firewalls'"].filter { !$0.isEmpty }[
-            0])
+          .other, "cannot update the host firewall: \(error.messageWithoutAdvice)",
+          fix: advice.isEmpty ? "see 'keelson help firewalls'" : advice)
         return
       }
       logger.warn(

@@ -73,13 +73,10 @@ enum FirewallTable: Hashable {
   )
     throws -> String
   {
-    guard
-      let path = names.compactMap({ Process.findExecutable($0, path: SubprocessResult.searchPath) })
-        .first
-    else {
+    let paths = names.compactMap { Process.findExecutable($0, path: SubprocessResult.searchPath) }
+    guard let path = paths.first else {
       throw CommandError(
-        "the program \(names[0]) was not found",
-        advice: "install the package \(package)")
+        "the program \(names[0]) was not found", advice: "install the package \(package)")
     }
     let run = try SubprocessResult(
       ProcessSpecification(path, arguments), input: Bytes(input), timeout: Self.timeout)

@@ -10,10 +10,10 @@ struct FirewalldClient {
   func planUpdate(to rules: [FirewallRule]) throws -> FirewallUpdate {
     var existing: [FirewalldPolicy: [String]] = [:]
     for policy in try loadedPolicies() {
-      existing[policy] = try runFirewallCmd("--policy=\(policy.rawValue)", "--list-rich-rules")
+      existing[policy] = try runFirewallCmd(["--policy=\(policy.rawValue)", "--list-rich-rules"])
         .split(byte: "\n").filter { $0.hasPrefix("rule ") }.map(String.init)
     }
-    let zones = try runFirewallCmd("--get-active-zones")
+    let zones = try runFirewallCmd(["--get-active-zones"])
     return FirewalldPolicy.planUpdate(from: existing, activeZones: zones, to: rules)
   }
 
@@ -28,7 +28,7 @@ struct FirewalldClient {
   }
 
   private func loadedPolicies() throws -> [FirewalldPolicy] {
-    let names = try runFirewallCmd("--get-policies").split(whereSeparator: \.isWhitespace)
+    let names = try runFirewallCmd(["--get-policies"]).split(whereSeparator: \.isWhitespace)
     return FirewalldPolicy.allCases.filter { names.contains($0.rawValue[...]) }
   }
 
@@ -44,19 +44,15 @@ struct FirewalldClient {
       if !Files.exists(path) { try Files.replace(path, with: Bytes(text), mode: 0o644) }
     }
     let unsaved = FirewalldPolicy.unsavedSettings(
-      runtime: try runFirewallCmd("--list-all-zones"),
-      permanent: try runFirewallCmd("--permanent", "--list-all-zones"))
+      runtime: try runFirewallCmd(["--list-all-zones"]),
+      permanent: try runFirewallCmd(["--permanent", "--list-all-zones"]))
     guard unsaved.isEmpty else {
       throw CommandError(
         "firewalld must be reloaded once, which would discard its unsaved settings ("
           + "\(unsaved.prefix(3).joined(separator: "; ")))",
         advice: "add them with 'firewall-cmd --permanent', then run 'firewall-cmd --reload'")
     }
-    _ = try runFirewallCmd("--reload")
-  }
-
-  private func runFirewallCmd(_ arguments: String...) throws -> String {
-    try runFirewallCmd(arguments)
+    _ = try runFirewallCmd(["--reload"])
   }
 
   private func runFirewallCmd(_ arguments: [String]) throws -> String {

@@ -22,8 +22,8 @@ struct HostFirewall {
     isManaged ? try ClusterTraffic(plan, directory: directory).rules : []
   }
 
-  /// Updates the rules in one table. The plan is read again under the lock, so that a concurrent
-  /// update cannot restore older rules.
+  /// Updates the rules in one table. It reads `cluster.json` again under the lock, so that a
+  /// concurrent update cannot restore older rules.
   func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
     try updateTable(table) {
       try HostFirewall(plan: try .existing(in: directory), directory: directory).desiredRules()
@@ -84,8 +84,7 @@ struct HostFirewall {
   private func updateTable(_ table: FirewallTable, to rules: () throws -> [FirewallRule]) throws
     -> FirewallUpdate
   {
-    let lock = try Files.open(directory.run + "/firewall.lock", [.write, .create], mode: 0o600)
-    try lock.lock()
+    let lock = try Files.acquireLock(directory.run + "/firewall.lock")
     defer { extendLifetime(lock) }
     let update = try table.planUpdate(to: try rules())
     if !update.rules.isEmpty { try Files.update(marker, to: Bytes()) }

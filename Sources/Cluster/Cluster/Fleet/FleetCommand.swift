@@ -22,42 +22,34 @@ extension Command {
       "timeout", .duration, default: "15m",
       help: "maximum time for each drain, each boot and each recovery")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      runOnEventLoop { loop in
-        guard let file = values.operands.first else {
-          throw InvalidFlagError(
-            "expected an inventory file; see 'keelson help fleet' for an example")
-        }
-        try await FleetReboot(
-          hosts: try FleetReconciler(inventory: file).hosts,
-          allowsDowntime: values.boolean("allow-downtime"),
-          timeout: values.duration("timeout"), loop: loop
-        ).run(Array(values.operands.dropFirst()))
-        return 0
-      }
+  } runAsync: { values, loop in
+    guard let file = values.operands.first else {
+      throw InvalidFlagError(
+        "expected an inventory file; see 'keelson help fleet' for an example")
     }
+    try await FleetReboot(
+      hosts: try FleetReconciler(inventory: file).hosts,
+      allowsDowntime: values.boolean("allow-downtime"),
+      timeout: values.duration("timeout"), loop: loop
+    ).run(Array(values.operands.dropFirst()))
+    return 0
   }
 
   private static func makeFleetCommand(_ name: String, _ summary: String) -> Command {
     Command(name, summary: summary, operands: .files) {
       FlagSet(command: "keelson fleet \(name)", operands: "FILE")
-    } run: { flags, arguments in
-      runCommand(flags, arguments) { values in
-        runOnEventLoop { _ in
-          guard values.operands.count == 1 else {
-            throw InvalidFlagError(
-              "expected one inventory file; see 'keelson help fleet' for an example")
-          }
-          var fleet = try FleetReconciler(inventory: values.operands[0])
-          try fleet.run(isDryRun: name == "plan")
-          let count = "\(fleet.changeCount) change\(fleet.changeCount == 1 ? "" : "s")"
-          let failed =
-            fleet.failed.isEmpty ? "" : "; failed: " + fleet.failed.joined(separator: ", ")
-          printOutput(count + (name == "plan" ? " planned" : "") + failed)
-          return fleet.failed.isEmpty ? 0 : 1
-        }
+    } runAsync: { values, _ in
+      guard values.operands.count == 1 else {
+        throw InvalidFlagError(
+          "expected one inventory file; see 'keelson help fleet' for an example")
       }
+      var fleet = try FleetReconciler(inventory: values.operands[0])
+      try fleet.run(isDryRun: name == "plan")
+      let count = "\(fleet.changeCount) change\(fleet.changeCount == 1 ? "" : "s")"
+      let failed =
+        fleet.failed.isEmpty ? "" : "; failed: " + fleet.failed.joined(separator: ", ")
+      printOutput(count + (name == "plan" ? " planned" : "") + failed)
+      return fleet.failed.isEmpty ? 0 : 1
     }
   }
 }

@@ -11,15 +11,9 @@ struct FleetReboot {
   /// The limit for each drain, each boot and each recovery.
   let timeout: Duration
   let loop: EventLoop
-  private let steps = StepPrinter()
+  let steps = StepPrinter()
 
   private static let readBootID = "echo keelson-boot $(cat /proc/sys/kernel/random/boot_id)"
-
-  init(hosts: [RemoteHost], allowsDowntime: Bool, timeout: Duration, loop: EventLoop) {
-    (self.hosts, self.allowsDowntime, self.timeout, self.loop) = (
-      hosts, allowsDowntime, timeout, loop
-    )
-  }
 
   func run(_ names: [String]) async throws {
     if let unknown = names.first(where: { name in !hosts.contains { $0.name == name } }) {
@@ -71,7 +65,9 @@ struct FleetReboot {
     let boot = try bootID(of: host)
     // The connection may end before the command returns.
     var lastError = ""
-    do { try host.runShellCommand("systemctl reboot") } catch { lastError = Self.message(error) }
+    do { try host.runShellCommand("systemctl reboot") } catch {
+      lastError = error.messageWithoutAdvice
+    }
     try await loop.pollUntil(within: timeout, every: .seconds(2)) {
       timeoutError(
         at: host, "it has not booted again" + (lastError.isEmpty ? "" : ": " + lastError))
@@ -88,7 +84,7 @@ struct FleetReboot {
         }
         lastError = reason
       } catch {
-        lastError = Self.message(error)
+        lastError = error.messageWithoutAdvice
       }
       return nil
     }
@@ -108,7 +104,7 @@ struct FleetReboot {
       .last { $0.hasPrefix("keelson-boot ") }.map(String.init)
   }
 
-  /// Reads the cluster status. A marker line separates it from any login banner.
+  /// Reads the cluster status. A fixed first line separates it from any login banner.
   private func readRebootCheck(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
     let output = try controlPlaneHost.runShellCommand(
       "echo keelson-status; keelson status -o json || true")
@@ -117,7 +113,4 @@ struct FleetReboot {
       status: (try? JSONValue(parsing: Bytes(lines.joined(separator: "\n")))) ?? .null)
   }
 
-  private static func message(_ error: any Error) -> String {
-    (error as? CommandError)?.message ?? "\(error)"
-  }
 }

@@ -23,9 +23,7 @@ struct FleetReconciler {
   /// inventory's directory.
   init(inventory path: String) throws {
     func read(_ file: String) throws -> Bytes {
-      do { return try Files.read(file) } catch {
-        throw InvalidFlagError("cannot read \(file): \(error)")
-      }
+      try InvalidFlagError.withContext("cannot read \(file)") { try Files.read(file) }
     }
     let base = Files.directory(of: try absolutePath(path))
     func resolvePath(_ file: String) -> String {
@@ -98,14 +96,10 @@ struct FleetReconciler {
       return report.stopped.contains(ClusterPlan.Member(of: report.host).name)
     }
     for host in stopped.dropFirst() {
-      do {
-        try host.runShellCommand("keelson up --no-wait")
-        steps.printStep(host.name, "store member is also not running: run keelson up")
-        changeCount += 1
-      } catch {
-        // `reconcile` retries this host later and reports the error.
-        continue
-      }
+      // After a failure, `reconcile` retries this host and reports the error.
+      guard (try? host.runShellCommand("keelson up --no-wait")) != nil else { continue }
+      steps.printStep(host.name, "store member is also not running: run keelson up")
+      changeCount += 1
     }
   }
 
@@ -116,7 +110,7 @@ struct FleetReconciler {
       try body(&self)
     } catch {
       failed.append(host.name)
-      printError("Error: \(host.name): \((error as? CommandError)?.message ?? "\(error)")")
+      printError("Error: \(host.name): \(error.messageWithoutAdvice)")
     }
   }
 
@@ -161,8 +155,7 @@ struct FleetReconciler {
   private func apply(_ change: FleetPlan.Change, on host: RemoteHost) throws {
     let target = host.entry.host
     switch change {
-    case .installProgram:
-      try host.install(program: program)
+    case .installProgram: try host.install(program: program)
     case .copy(let file, _):
       try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.directory)/\(file)", mode: "600")
     case .initialize:

@@ -25,16 +25,14 @@ extension Command {
       var flags = FlagSet.forClusterCommand("keelson hosts " + name, operands: "NAME")
       flags.declare("timeout", .duration, default: "10m", help: "maximum time to wait")
       return flags
-    } run: { flags, arguments in
-      runOnCluster(flags, arguments) { values, plan, directory, loop in
-        guard values.operands.count == 1 else {
-          throw InvalidFlagError("expected the name of one node")
-        }
-        try plan.requireControlPlane()
-        let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
-        try await body(NodeDrain(node: values.operands[0], api: api, loop: loop), values)
-        return 0
+    } runOnCluster: { values, plan, directory, loop in
+      guard values.operands.count == 1 else {
+        throw InvalidFlagError("expected the name of one node")
       }
+      try plan.requireControlPlane()
+      let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
+      try await body(NodeDrain(node: values.operands[0], api: api, loop: loop), values)
+      return 0
     }
   }
 }
@@ -92,9 +90,8 @@ struct NodeDrain {
     for pod in try await api.list("/api/v1/pods?fieldSelector=" + selector)
     where Self.isEvictable(pod) {
       let metadata = pod["metadata"]
-      let (namespace, name) = (
-        metadata?["namespace"]?.string ?? "", metadata?["name"]?.string ?? ""
-      )
+      let namespace = metadata?["namespace"]?.string ?? ""
+      let name = metadata?["name"]?.string ?? ""
       reason = reason ?? "pod \(namespace)/\(name) is still terminating"
       guard metadata?["deletionTimestamp"]?.string == nil else { continue }
       let eviction: JSONValue = [

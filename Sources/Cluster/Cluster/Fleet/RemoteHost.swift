@@ -13,7 +13,7 @@ struct RemoteHost {
   let ssh: [String]
 
   static let directory = "/var/lib/keelson"
-  /// This path precedes the package's binary in every PATH, including systemd's.
+  /// The installed binary. It precedes the package's binary in every PATH, including systemd's.
   static let programPath = "/usr/local/bin/keelson"
   /// This unit takes precedence over the package's unit, as the binary does.
   private static let unitPath = "/usr/local/lib/systemd/system/keelson.service"
@@ -54,7 +54,7 @@ struct RemoteHost {
       "keelson join \(address) - \(identityFlags)", input: Bytes("\(try JoinToken(in: text))\n"))
   }
 
-  /// An error includes the last lines of stderr.
+  /// Runs a command as root, and returns its output. An error includes the last lines of stderr.
   @discardableResult func runShellCommand(
     _ line: String, input: Bytes = Bytes(), timeout: Duration = .seconds(900)
   ) throws -> String {
@@ -78,7 +78,7 @@ struct RemoteHost {
     return run.output.text
   }
 
-  /// Each output line starts with a marker, so that a login banner is ignored.
+  /// Reads the host's state. Each output line has a prefix, so that a login banner is ignored.
   func inspect(files: [String]) throws -> FleetPlan.HostState {
     func digest(of path: String, as marker: String) -> String {
       "if [ -f \(path) ]; then echo keelson-\(marker) $(sha256sum < \(path)); fi"
@@ -93,9 +93,8 @@ struct RemoteHost {
         "if [ -f \(Self.directory)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi",
       ]
     var values: [Substring: Substring] = [:]
-    for line in try runShellCommand(lines.joined(separator: "; ")).split(
-      whereSeparator: \.isNewline)
-    {
+    let output = try runShellCommand(lines.joined(separator: "; "))
+    for line in output.split(whereSeparator: \.isNewline) {
       let marker = line.prefix { $0 != " " }
       values[marker] = line.dropFirst(marker.count + 1)
     }

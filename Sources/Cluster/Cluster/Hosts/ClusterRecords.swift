@@ -6,7 +6,7 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// The keys below `/cluster/`, which every host may read, as of one revision.
+/// The hosts, CAs and settings below `/cluster/` at one revision. Every host may read them.
 struct ClusterRecords: Sendable {
   static let prefix = Bytes("/cluster/")
   fileprivate static let hostsPrefix = "/cluster/hosts/"
@@ -82,6 +82,15 @@ extension HostRecords.Write {
         .delete(StoreKey.object(ObjectKey(.node, name: name)).bytes),
       ]
     }
+  }
+}
+
+extension TxnRequest {
+  /// A compare-and-swap of one key. Revision 0 means that the key must not exist.
+  init(put value: Bytes, at key: Bytes, ifModRevision revision: Int64) {
+    self.init(
+      compare: [Compare(target: .mod, key: key, targetUnion: .modRevision(revision))],
+      success: [RequestOp(request: .put(PutRequest(key: key, value: value)))])
   }
 }
 

@@ -40,7 +40,7 @@ struct HostMembership: Hashable, Sendable {
 
   var addresses: [IPAddress] { [.v4(host.address), ipv6?.address].compactMap(\.self) }
 
-  /// Whether this host is listed as a server, so that other hosts use it.
+  /// Whether this host is in the list of store and control plane hosts that other hosts use.
   var isAnnounced: Bool { servers.contains(host) }
 
   init?(_ json: JSONValue) {
@@ -68,10 +68,7 @@ struct HostMembership: Hashable, Sendable {
 
   /// The API server settings, which all hosts share.
   var api: JSONValue {
-    [
-      "address": apiAddress.map { .string("\($0)") } ?? .null,
-      "names": .array(apiNames.map(JSONValue.string)),
-    ]
+    ["address": apiAddress.json, "names": apiNames.json]
   }
 
   mutating func updateAPISettings(api: JSONValue?) {
@@ -79,12 +76,10 @@ struct HostMembership: Hashable, Sendable {
     apiNames = (api?["names"]?.array ?? []).compactMap(\.string)
   }
 
-  /// The host agent writes the server list to a separate file, so that it never races with `up` on
-  /// the plan. Without that file, the plan's older list applies.
+  /// The host agent writes the server list to its own file, so that it never races with `up` on
+  /// `cluster.json`. Without that file, the older list in `cluster.json` applies.
   mutating func readServers(in directory: ClusterDirectory) throws {
-    guard Files.exists(directory.serversFile) else { return }
-    let stored = try Files.read(directory.serversFile)
-    servers = HostList(try? JSONValue(parsing: stored)) ?? servers
+    servers = HostList(try Files.readJSON(directory.serversFile)) ?? servers
   }
 
   static func saveServers(_ servers: HostList, in directory: ClusterDirectory) throws {

@@ -26,7 +26,7 @@ struct HostRegistration {
       history: try HostHistory(in: directory, adding: records))
   }
 
-  /// Returns a description of the change.
+  /// Registers or updates this host in the store, and returns a description of the change.
   func perform(_ step: RegistrationPlan.Step, _ records: ClusterRecords, _ store: HostStore)
     async throws -> String
   {
@@ -101,9 +101,7 @@ extension ClusterRecords {
 extension HostHistory {
   /// Reads this host's history, and adds the store's records.
   init(in directory: ClusterDirectory, adding records: ClusterRecords = ClusterRecords()) throws {
-    let path = directory.hostHistoryFile
-    let stored = Files.exists(path) ? try Files.read(path) : Bytes()
-    self.init(try? JSONValue(parsing: stored))
+    self.init(try Files.readJSON(directory.hostHistoryFile))
     record(records.hosts)
   }
 

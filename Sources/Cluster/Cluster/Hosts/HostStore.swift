@@ -19,6 +19,9 @@ struct HostStore {
     self.client = client
   }
 
+  var objects: DirectObjectClient { DirectObjectClient(client: client) }
+
+  /// Runs `body`, and closes the client even if it throws.
   func closingAfter<Value>(_ body: () async throws -> Value) async throws -> Value {
     do {
       let value = try await body()
@@ -36,7 +39,7 @@ struct HostStore {
 
   // MARK: - Hosts
 
-  /// Writes the host that `decide` returns, and retries if the records change concurrently.
+  /// Writes the host that `decide` returns, and retries if a key in `/cluster/` changes meanwhile.
   func updateHost(_ decide: (ClusterRecords) throws -> Host) async throws -> Host {
     while true {
       let records = try await records()
@@ -162,8 +165,8 @@ struct HostStore {
   /// the key must not exist.
   func replace(casAtRevision revision: Int64, with next: SharedCAs) async throws -> Bool {
     let key = ClusterRecords.authoritiesKey
-    return try await put(
-      next.json, at: key, if: Compare(target: .mod, key: key, targetUnion: .modRevision(revision)))
+    let request = TxnRequest(put: Bytes(next.json.text()), at: key, ifModRevision: revision)
+    return try await client.txn(request).succeeded
   }
 
   /// Stores the CAs of a host unless the store has the same or a later generation.
@@ -173,14 +176,9 @@ struct HostStore {
     _ = try await replace(casAtRevision: revision, with: localCAs)
   }
 
-  private func put(_ value: JSONValue, at key: Bytes, if condition: Compare) async throws -> Bool {
-    let write = RequestOp(request: .put(PutRequest(key: key, value: Bytes(value.text()))))
-    return try await client.txn(TxnRequest(compare: [condition], success: [write])).succeeded
-  }
-
   // MARK: - Tokens
 
-  /// Stores a grant under a lease that expires after `seconds`.
+  /// Stores a join token's grant under a lease that expires after `seconds`.
   func addGrant(_ grant: JoinTokenGrant, id: String, seconds: Int64) async throws {
     let lease = try await client.leaseGrant(ttl: seconds).id
     _ = try await client.put(

@@ -14,24 +14,20 @@ extension Command {
       help: "reset even if the cluster is unreachable, or would stop working without this host")
     flags.declare("purge", .boolean, help: "also delete the data of volumes and add-ons")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        let directory = try ClusterDirectory(clusterPath(values))
-        guard let plan = try ClusterPlan.read(directory) else {
-          printOutput("There is no cluster in \(directory.path), so there is nothing to reset.")
-          if Files.exists(directory.resetMarker) {
-            try listOrPurgeRetainedData(in: directory, purges: values.boolean("purge"))
-          }
-          return 0
-        }
-        let reset = HostReset(
-          plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
-          purges: values.boolean("purge"))
-        try await reset.run(directoryNamed: clusterPath(values))
-        return 0
+  } runAsync: { values, loop in
+    let directory = try ClusterDirectory(clusterPath(values))
+    guard let plan = try ClusterPlan.read(directory) else {
+      printOutput("There is no cluster in \(directory.path), so there is nothing to reset.")
+      if Files.exists(directory.resetMarker) {
+        try listOrPurgeRetainedData(in: directory, purges: values.boolean("purge"))
       }
+      return 0
     }
+    let reset = HostReset(
+      plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
+      purges: values.boolean("purge"))
+    try await reset.run(directoryNamed: clusterPath(values))
+    return 0
   }
 }
 
@@ -45,7 +41,7 @@ private func listOrPurgeRetainedData(in directory: ClusterDirectory, purges: Boo
   if purges { try Files.remove(directory.resetMarker) }
 }
 
-/// One run of `keelson reset`. Without `--force`, nothing is stopped unless the cluster can run
+/// Implements `keelson reset`. Without `--force`, nothing is stopped unless the cluster can run
 /// without this host.
 private struct HostReset {
   let plan: ClusterPlan
@@ -70,8 +66,7 @@ private struct HostReset {
       case .stopComponents: try stop.stopAllButStore()
       case .remove(let host):
         try await ignoringErrorsIfForced {
-          let store = try makeHostStore()
-          try await store.closingAfter { try await store.remove(host) }
+          try await withStore { try await $0.remove(host) }
           steps.printStep("cluster", "removed \(host.name)")
           HostRemovalPlan.faultToleranceWarning(removing: host, from: hosts).map { printError($0) }
         }
@@ -100,8 +95,7 @@ private struct HostReset {
     }
     let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
     if try await registration.isRemoved() { return HostList() }
-    let store = try makeHostStore()
-    return try await store.closingAfter {
+    return try await withStore { store in
       let records = try await store.records()
       // If a restore has removed this host's record, register it again first. The control plane
       // hosts reserve its name until it leaves the cluster.
@@ -118,10 +112,10 @@ private struct HostReset {
   }
 
   /// Prefers the other members, because this host's member exits when it is removed.
-  private func makeHostStore() throws -> HostStore {
+  private func withStore<Value>(_ body: (HostStore) async throws -> Value) async throws -> Value {
     let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
-    return HostStore(
-      try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    return try await access.withStore(endpoints, body)
   }
 
   private func ignoringErrorsIfForced(_ body: () async throws -> Void) async throws {

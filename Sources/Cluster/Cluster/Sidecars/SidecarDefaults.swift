@@ -68,8 +68,8 @@ public enum SidecarDefaults {
     return defaults + arguments
   }
 
-  /// Records this process for `keelson status` and `keelson store down`. Of several replicas, the
-  /// one that started last is recorded.
+  /// Writes this process's PID file for `keelson status` and `keelson store down`. Of several
+  /// replicas, it names the one that started last.
   private static func recordProcess(
     _ name: String, hasReplicas: Bool, in directory: ClusterDirectory
   )

@@ -17,26 +17,19 @@ struct SidecarPlan {
 
   private var file: String { directory.run + "/sidecars.json" }
 
-  /// Returns the recorded plan, or nil if no sidecar has started since the store did.
+  /// Reads `sidecars.json`. Returns nil if no sidecar has started since the store did.
   func readPlan() throws -> ClusterPlan? {
     guard store.isStoreOnly, Files.exists(file) else { return nil }
-    do {
-      return try ClusterPlan(decoding: Files.read(file))
-    } catch {
-      throw CommandError(
-        "cannot read \(file): \(error)",
-        advice: "delete the file, then restart the sidecars so that they write it again")
+    let advice = "delete the file, then restart the sidecars so that they write it again"
+    return try CommandError.withContext("cannot read \(file)", advice: advice) {
+      try ClusterPlan(decoding: Files.read(file))
     }
   }
 
-  /// Waits for the lock that a sidecar holds from `preparePlan` until it has recorded its process.
-  func lock() throws -> FileDescriptor {
-    let lock = try Files.open(file + ".lock", [.write, .create], mode: 0o600)
-    try lock.lock()
-    return lock
-  }
+  /// Waits for the lock that a sidecar holds from `preparePlan` until it has written its PID file.
+  func lock() throws -> FileDescriptor { try Files.acquireLock(file + ".lock") }
 
-  /// Records the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
+  /// Saves the plan with `node` in it, and issues its certificates. With `needsNetwork`, it also
   /// creates the cluster network if the host allows that.
   func preparePlan(node: String?, needsNetwork: Bool) throws -> ClusterPlan {
     let recorded = try readPlan()

@@ -7,7 +7,8 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// The rows of `keelson status` for the sidecars beside a `keelson store up`.
+/// The rows of `keelson status` for sidecars: components that the user starts separately, beside a
+/// `keelson store up`.
 struct SidecarStatus {
   let store: ClusterPlan
   let directory: ClusterDirectory

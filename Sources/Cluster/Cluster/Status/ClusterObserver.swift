@@ -18,7 +18,7 @@ struct ClusterObserver: Sendable {
 
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
-  /// The store's keys about the whole cluster.
+  /// The hosts, nodes, backups and add-ons, as read from the store.
   private struct StoredClusterState: Sendable {
     var hosts: [Host]?
     var nodes: [String: NodeHealth] = [:]
@@ -152,7 +152,8 @@ struct ClusterObserver: Sendable {
     return NodeHealth(name, entries: entries.compactMap(\.self))
   }
 
-  /// Any HTTP response counts, because each host checks the readiness of its own API server.
+  /// Checks that the API virtual IP responds. Any HTTP status counts, because each host checks the
+  /// readiness of its own API server.
   private func probeAPIAddress() async -> HealthSnapshot.APIAddress? {
     guard let address = plan.membership?.apiAddress, plan.roles != .store else { return nil }
     let status = await APIAddressProbe(plan: plan, directory: directory, loop: loop)

@@ -19,7 +19,7 @@ struct CrashCount {
   private var path: String { "\(directory.run)/\(process).crashes" }
   private var now: Int64 { Machine.now().nanoseconds / 1_000_000_000 }
 
-  /// Counts an exit, unless it was successful or requested.
+  /// Counts an exit as a crash, unless it was successful or requested.
   func record(_ exit: ProcessExit) {
     guard exit.shellCode != 0, !Files.exists(directory.restartMarker(of: process)) else { return }
     // A failure, such as a full disk, must not prevent the restart.

@@ -58,9 +58,7 @@ struct HealthEndpoint: Sendable {
       health.time = Machine.wallTime()
       return (.ok, health.json)
     } catch {
-      return (
-        .serviceUnavailable, ["error": .string((error as? CommandError)?.message ?? "\(error)")]
-      )
+      return (.serviceUnavailable, ["error": .string(error.messageWithoutAdvice)])
     }
   }
 
@@ -98,9 +96,7 @@ struct HealthEndpoint: Sendable {
   private func requestReport(_ host: Host, port: UInt16, plan: ClusterPlan) async
     -> ObservedHost.Response
   {
-    let credentials = TLSCredentials(
-      certificateFile: directory.certificateFile(LeafCertificateSpec.hostFile),
-      privateKeyFile: directory.privateKeyFile(LeafCertificateSpec.hostFile))
+    let credentials = directory.credentials(LeafCertificateSpec.hostFile)
     let trusted = plan.caBundlePath(Self.certificate(of: host).domain, in: directory)
     var tls = TLSSettings.client(credentials, trustedFile: trusted, protocols: ["http/1.1"])
     // A wrong clock and an expired certificate are among the faults to report.

@@ -17,7 +17,7 @@ extension HostHealth {
   /// A process is crash looping after this many recent crashes, until it has run this long.
   private static let crashLoop: (restarts: Int64, seconds: Int64) = (5, 10)
 
-  /// Waits briefly for a planned restart of a process to finish, because it is not a fault.
+  /// Observes this host. It first waits briefly for a planned restart, which is not a fault.
   static func observe(
     _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
   ) async throws -> (status: ClusterStatus, health: HostHealth) {

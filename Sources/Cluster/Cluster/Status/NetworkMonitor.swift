@@ -37,7 +37,7 @@ final class NetworkMonitor {
     (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
-  /// A host that joins soon after `init` needs this host's test pods immediately.
+  /// Creates the test pods immediately, because a host that joins soon after `init` needs them.
   func start() {
     guard Machine.userID == 0 else { return }
     if (try? ClusterPlan.read(directory))?.membership != nil {

@@ -8,7 +8,7 @@ import NodeAgentCore
 import NodeNetwork
 import NodeNetworkCore
 
-/// The addresses that one node tests, and the connections of one round. Its methods block.
+/// One round of connectivity tests from a node's test pods, with its targets. Its methods block.
 struct NetworkTestRound: Sendable {
   let node: String
   let agentCommand: [String]
@@ -76,7 +76,7 @@ struct NetworkTestRound: Sendable {
     return try Namespaces.withNamespace(network: namespace) { Result(catching: body) }.get()
   }
 
-  /// Skips the checks that depend on a failed one, so that a round stays short.
+  /// Runs the checks. Those that depend on a failed one are skipped, so that a round stays short.
   func run(from pods: NetworkCheckPods, peers selected: [String]) -> Outcome {
     var outcome = Outcome(ingressPorts: IngressServer.lastStartedPorts())
     @discardableResult
@@ -104,11 +104,11 @@ struct NetworkTestRound: Sendable {
     check(.service) { try pods.client.connect(to: apiService) }
     checkIngress(of: node, at: address, ports: outcome.ingressPorts)
     for name in selected {
-      guard let peer = peers[name],
-        let ports = check(
-          .podToPeer(name),
-          { try NetworkCheckPods.requestIngressPorts(peer.testPod, from: pods.client) })
-      else { continue }
+      guard let peer = peers[name] else { continue }
+      let ports = check(.podToPeer(name)) {
+        try NetworkCheckPods.requestIngressPorts(peer.testPod, from: pods.client)
+      }
+      guard let ports else { continue }
       check(.hostToPeer(name)) { try NetworkCheckPods.requestIngressPorts(peer.testPod, from: nil) }
       checkIngress(of: name, at: peer.address, ports: ports ?? [])
     }

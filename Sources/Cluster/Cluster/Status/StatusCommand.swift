@@ -13,20 +13,18 @@ extension Command {
       "output", letter: "o", .text, default: "text", help: "output format: text, json or prometheus"
     )
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let format = values.text("output")
-      guard ["text", "json", "prometheus"].contains(format) else {
-        throw InvalidFlagError("--output: expected text, json or prometheus")
-      }
-      let (status, health) = try await ClusterObserver(plan: plan, directory: directory, loop: loop)
-        .observe(localOnly: values.boolean("local"))
-      switch format {
-      case "json": printOutput(health.json.text(.indented))
-      case "prometheus": printOutput(health.metrics, terminator: "")
-      default: printOutput(status.table + "\n" + health.text, terminator: "")
-      }
-      return health.needsAction ? 1 : 0
+  } runOnCluster: { values, plan, directory, loop in
+    let format = values.text("output")
+    guard ["text", "json", "prometheus"].contains(format) else {
+      throw InvalidFlagError("--output: expected text, json or prometheus")
     }
+    let (status, health) = try await ClusterObserver(plan: plan, directory: directory, loop: loop)
+      .observe(localOnly: values.boolean("local"))
+    switch format {
+    case "json": printOutput(health.json.text(.indented))
+    case "prometheus": printOutput(health.metrics, terminator: "")
+    default: printOutput(status.table + "\n" + health.text, terminator: "")
+    }
+    return health.needsAction ? 1 : 0
   }
 }

@@ -7,7 +7,7 @@ import JSON
 import NodeAgentCore
 import StoreClient
 
-/// The store's keys about this host. All fields are empty if no member serves reads.
+/// This host's state as read from the store. All fields are empty if no member serves reads.
 struct StoredHostState: Sendable {
   var records: ClusterRecords?
   var elections: LeaderElections?

@@ -25,23 +25,15 @@ enum APIServerOptions {
   }
 
   static func validated(_ flags: [String]) throws -> [String] {
-    do {
+    try InvalidFlagError.withContext("--apiserver-flag") {
       let parsed = try FlagSet.ofAPIServer.parse(flags)
       let setFlags = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)
       if let name = setFlags.first(where: { !allowed.contains(where: $0.hasPrefix) }) {
         throw InvalidFlagError("--\(name) is managed by keelson up and cannot be overridden")
       }
-      guard LogLevel(name: parsed.text("log-level")) != nil else {
-        throw InvalidFlagError("--log-level: expected debug, info, warn or error")
-      }
-      _ = try (
-        APIServerFlags(parsed).coreConfiguration(), APIAccessFlags(parsed).auditFile(),
-        parsed.tlsPolicy()
-      )
-      _ = try HistoryFlags(parsed).settings()
-    } catch {
-      throw InvalidFlagError(
-        "--apiserver-flag: \((error as? InvalidFlagError)?.message ?? "\(error)")")
+      _ = try parsed.logLevel()
+      _ = try (APIServerFlags(parsed).coreConfiguration(), APIAccessFlags(parsed).auditFile())
+      _ = try (parsed.tlsPolicy(), HistoryFlags(parsed).settings())
     }
     return flags
   }

@@ -66,8 +66,7 @@ struct ClusterCommandLines {
   {
     let namespacePrefix =
       site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
-    let command =
-      [executable] + UnprivilegedStart.addingUnprivilegedFlag(for: arguments, in: directory)
+    let command = [executable] + UnprivilegedStart.addingFlag(to: arguments, in: directory)
     return ProcessTable.Row(name: name, arguments: namespacePrefix + command)
   }
 
@@ -134,8 +133,7 @@ struct ClusterCommandLines {
   }
 
   /// Keepalives detect a host that fails without closing its connections. The control plane must
-  /// detect that during the leader election. Nodes use longer intervals, because there are many of
-  /// them.
+  /// detect it during the store's leader election. Nodes are many, so they use longer intervals.
   private func keepaliveFlags(time: String, timeout: String) -> [String] {
     plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
@@ -178,8 +176,8 @@ struct ClusterCommandLines {
       + (plan.hasSingleCA ? ["--peer-cert-allowed-cn", LeafCertificateSpec.peerName] : [])
   }
 
-  /// A failed leader must be replaced within 3 s, even if the first vote is split. An election
-  /// starts after up to twice this timeout.
+  /// A failed Raft leader must be replaced within 3 s, even if the first vote is split. An election
+  /// starts after up to twice the election timeout.
   private static let fastElectionFlags = [
     "--heartbeat-interval", "60", "--election-timeout", "600",
   ]

@@ -1,6 +1,6 @@
 import ClusterCore
 
-/// A control plane process. Each role has two replicas, of which one is the leader.
+/// A controller manager or scheduler process. Each has two replicas, of which one is the leader.
 struct ClusterComponent: Hashable, JSONRecord {
   var role: Role
   /// The replica number, 1 or 2.
@@ -8,7 +8,7 @@ struct ClusterComponent: Hashable, JSONRecord {
   /// The metrics port on 127.0.0.1.
   var metricsPort: UInt16
 
-  /// The subcommand that it runs, and the O of its certificate.
+  /// The subcommand that a component runs, and the organization (O) of its certificate.
   enum Role: String, CaseIterable, JSONRepresentable {
     case controllerManager = "controller-manager"
     case scheduler

@@ -21,7 +21,7 @@ struct ClusterOptions {
   let hasSingleCA: Bool?
   let hasStaticPods: Bool?
   let apiNames: [String]?
-  /// The inner nil removes the address.
+  /// The public address behind NAT. The inner nil removes it.
   let externalAddress: IPv4Address??
   /// The first of the given flags that applies to the whole cluster, and so cannot be changed on
   /// only one host of a multi-host cluster.
@@ -117,9 +117,8 @@ struct ClusterOptions {
       values.isGiven("agent-flag")
       ? try Self.validatedAgentFlags(values.repeatedValues("agent-flag")) : nil
     apiServerFlags = try APIServerOptions.parseFlags(values)
-    controllerFlags = try AutoscalerFlags.explicitValues(values).merging(
-      BalancerFlags.explicitValues(values)
-    ) { $1 }
+    controllerFlags = try AutoscalerFlags.explicitValues(values)
+      .merging(BalancerFlags.explicitValues(values)) { $1 }
     network = try NetworkOptions(values)
     ingress = try IngressOption(values)
     certificates = CertificateOptions(values)
@@ -199,11 +198,8 @@ struct ClusterOptions {
     guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
       throw InvalidFlagError("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
     }
-    let agent: AgentFlags
-    do throws(FlagError) {
-      agent = AgentFlags(values: try AgentFlags.declared.parse(flags))
-    } catch {
-      throw InvalidFlagError("--agent-flag: \(error)")
+    let agent = try InvalidFlagError.withContext("--agent-flag") {
+      AgentFlags(values: try AgentFlags.declared.parse(flags))
     }
     if let name = reservedAgentFlags.first(where: agent.values.isGiven) {
       throw InvalidFlagError(

@@ -100,7 +100,7 @@ public struct ClusterPlan: Hashable, Sendable {
 
   var ports: Set<UInt16> { Set(listeners.map(\.port)) }
 
-  /// The same ports, each with the name of its process.
+  /// The ports on which the planned processes listen, each with the name of its process.
   var listeners: [(process: String, port: UInt16)] {
     let memberPorts = members.flatMap { member in
       member.ports(at: .loopback).map { (member.name, $0) }
@@ -137,15 +137,15 @@ public struct ClusterPlan: Hashable, Sendable {
 
   var hasNodePorts: Bool { !hasSingleCA && members.allSatisfy { $0.nodePort != nil } }
 
-  /// Grows to `count` nodes; never shrinks, since pods may run on them.
+  /// Adds nodes until there are `count`. It never removes one, because pods may run on it.
   mutating func grow(toNodes count: Int) {
     while nodes.count < count { nodes.append(Self.nodeName(nodes.count)) }
   }
 
   // MARK: - Files
 
-  /// The file formats. The second is written only when needed, because older releases would misread
-  /// such a plan.
+  /// The formats of `cluster.json`. The second is used only for plans that older releases would
+  /// misread.
   private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
@@ -242,10 +242,9 @@ public struct ClusterPlan: Hashable, Sendable {
       if error == .notFound { return nil }
       throw CommandError("cannot read \(directory.clusterFile): \(error)")
     }
-    var plan: ClusterPlan
-    do throws(ClusterFileError) { plan = try ClusterPlan(decoding: bytes) } catch {
-      throw CommandError(
-        "\(directory.clusterFile): \(error)", advice: "restore the file from a backup")
+    let advice = "restore the file from a backup"
+    var plan = try CommandError.withContext(directory.clusterFile, advice: advice) {
+      try ClusterPlan(decoding: bytes)
     }
     try plan.membership?.readServers(in: directory)
     return plan

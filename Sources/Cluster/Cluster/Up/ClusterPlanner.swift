@@ -5,7 +5,7 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The step that derives a cluster's plan from the earlier plan, the options and the host.
+/// Derives a host's `ClusterPlan` from its earlier plan, the options and the free ports.
 struct ClusterPlanner {
   let directory: ClusterDirectory
   let options: ClusterOptions

@@ -14,7 +14,7 @@ struct ClusterProcesses {
     bootID = try HostIdentity.bootID()
   }
 
-  /// Whether a supervisor holds the lock.
+  /// Whether a cluster supervisor is running, as shown by its file lock.
   func isSupervised() throws(Errno) -> Bool {
     do throws(Errno) {
       let lock = try Files.open(directory.superviseLock, .read)
@@ -76,7 +76,7 @@ struct ClusterProcesses {
     return killed
   }
 
-  /// Terminates a process, and marks it so that the supervisor restarts it immediately.
+  /// Terminates a process so that the supervisor restarts it immediately, without backoff.
   func requestRestart(_ process: ProcessStatus, named name: String) throws(Errno) {
     try Files.replace(directory.restartMarker(of: name), with: Bytes())
     try signal(process, .terminate)

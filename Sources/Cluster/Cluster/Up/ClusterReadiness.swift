@@ -32,9 +32,8 @@ struct ClusterReadiness {
     } else if let network = plan.activeNetwork(in: directory),
       let daemon = network.daemons.first(where: { $0.name == name })
     {
-      let (probe, processes) = (
-        ReadinessProbe(loop: loop), try ClusterProcesses(directory: directory)
-      )
+      let probe = ReadinessProbe(loop: loop)
+      let processes = try ClusterProcesses(directory: directory)
       try await awaitReadiness(of: name) { _ in
         try await probe.readiness(of: daemon, in: network, processes)
       }
@@ -115,15 +114,12 @@ struct ClusterReadiness {
 
   func errorWithLogTail(_ text: String, of process: String) -> CommandError {
     let path = directory.logFile(of: process)
-    let tail: String
-    do throws(Errno) {
-      tail = try Files.read(path).text.split(byte: "\n").suffix(5).map { "\n  | \($0)" }
-        .joined()
-    } catch {
+    guard let log = try? Files.read(path).text else {
       let staticPodLogs = plan.nodes.first.map { "\(directory.nodePath($0))/pods/static-*/logs" }
       return CommandError(
         text, advice: "see \(plan.hasStaticPods ? staticPodLogs ?? path : directory.logs)")
     }
+    let tail = log.split(byte: "\n").suffix(5).map { "\n  | \($0)" }.joined()
     return CommandError(text + tail, advice: "see \(path)")
   }
 }

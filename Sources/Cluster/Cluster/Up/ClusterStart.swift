@@ -13,19 +13,20 @@ import Reconcilers
 import Registry
 import StoreClient
 
-/// One start of a host. It observes the host, and performs the steps of `StartPlan`.
+/// Starts the cluster's processes on this host: observes the host, and performs the steps of
+/// `StartPlan`.
 struct ClusterStart {
   let directory: ClusterDirectory
   let loop: EventLoop
   let options: ClusterOptions
   let steps: StepPrinter
   var waits = true
-  /// Whether this host's member continues as the only member.
+  /// Whether this host's store member continues as the only member (`--force-new-cluster`).
   var forcesNewCluster = false
   /// The value of `--discard-log-from` for this host's members.
   var discardedLogPosition: String?
   var restarts = false
-  /// Whether a service manager runs this start, with the host's complete environment.
+  /// Whether a service manager runs the command, with the host's complete environment.
   var isServiceStart = false
   var isJoining = false
   var isRestoring = false
@@ -36,7 +37,7 @@ struct ClusterStart {
 
   static let freeBytesMin: UInt64 = 512 << 20
 
-  /// Returns the running plan.
+  /// Starts the host, and returns the plan with which it runs.
   func run() async throws -> ClusterPlan {
     try preflight()
     return try await run(holding: try acquireLock())
@@ -90,7 +91,7 @@ struct ClusterStart {
     if let member = plan.members.first {
       observed.memberDirectory = directory.dataPath(of: member.name)
     }
-    observed.hasMemberData = hasMemberData(plan)
+    observed.hasMemberData = plan.hasMemberData(in: directory)
     observed.hadMemberData = Files.exists(directory.storeMarker)
     guard let membership = plan.membership else { return observed }
     observed.servers = membership.servers
@@ -100,12 +101,8 @@ struct ClusterStart {
     return observed
   }
 
-  private func hasMemberData(_ plan: ClusterPlan) -> Bool {
-    plan.members.contains { MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists }
-  }
-
   private func markStoreCreated(_ plan: ClusterPlan) throws {
-    guard plan.membership == nil, hasMemberData(plan) else { return }
+    guard plan.membership == nil, plan.hasMemberData(in: directory) else { return }
     try Files.update(directory.storeMarker, to: Bytes())
   }
 
@@ -123,11 +120,8 @@ struct ClusterStart {
     case .startSupervisor: try await startSupervisor(plan)
     case .restartComponents: try await ComponentRestart(plan: plan, start: self).run()
     case .awaitProcesses:
-      try await StoreAlarms.withAlarmsOnFailure(
-        StoreAccess(plan: plan, directory: directory, loop: loop)
-      ) {
-        try await awaitProcesses(plan)
-      }
+      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+      try await StoreAlarms.withAlarmsOnFailure(access) { try await awaitProcesses(plan) }
     case .uploadCAs: try await join.uploadCAs()
     case .labelNode: try await join.labelNode()
     case .announce: try await join.announceHost()
@@ -226,14 +220,12 @@ struct ClusterStart {
         "required programs not found: \(missing.map(\.0).joined(separator: ", "))",
         advice: "run 'apt-get install -y \(missing.map(\.1).joined(separator: " "))'")
     }
-    let space: FileSystemSpace
-    do throws(Errno) {
+    let space = try CommandError.withContext(
+      "cannot use the cluster directory \(directory.path)",
+      advice: "use --dir to choose a writable directory"
+    ) {
       try directory.create()
-      space = try Files.fileSystemSpace(directory.path)
-    } catch {
-      throw CommandError(
-        "cannot use the cluster directory \(directory.path): \(error)",
-        advice: "use --dir to choose a writable directory")
+      return try Files.fileSystemSpace(directory.path)
     }
     let shortage =
       "\(directory.path): only \(formatMebibytes(space.availableBytes)) of disk space is free"
@@ -272,14 +264,7 @@ struct ClusterStart {
   }
 
   func acquireLock() throws -> FileDescriptor {
-    let lock = try Files.open(directory.upLock, [.write, .create], mode: 0o600)
-    guard try lock.tryLock() else {
-      throw CommandError(
-        "another keelson command is starting or changing the cluster in \(directory.path)",
-        advice: "wait for it to finish")
-    }
-    if !isRestoring { try directory.requireNoInterruptedRestore() }
-    return lock
+    try directory.acquireUpLock(isRestoring: isRestoring)
   }
 
   // MARK: - Files
@@ -357,7 +342,8 @@ struct ClusterStart {
     steps.printStep("processes", "\(outdated.count) stopped, to restart with the new settings")
   }
 
-  /// As in the kubelet, these flags apply only when a Node is created.
+  /// Warns about new label and taint flags, which apply only when a Node is created, as in the
+  /// kubelet.
   private func warnAboutRegistrationFlags(from earlier: ClusterPlan, to plan: ClusterPlan) {
     let added = plan.nodeSettings.agentFlags.filter {
       !earlier.nodeSettings.agentFlags.contains($0)
@@ -387,11 +373,10 @@ struct ClusterStart {
 
   func startSupervisor(_ plan: ClusterPlan) async throws {
     if try ClusterProcesses(directory: directory).isSupervised() {
-      steps.printStep("supervisor", "already running")
-      return
+      return steps.printStep("supervisor", "already running")
     }
-    let log = try Files.open(
-      directory.logFile(of: "supervise"), [.write, .create, .append], mode: 0o600)
+    let logPath = directory.logFile(of: "supervise")
+    let log = try Files.open(logPath, [.write, .create, .append], mode: 0o600)
     var specification = ProcessSpecification(
       try Machine.executablePath(), ["supervise", "--dir", directory.path])
     specification.descriptors = [nil, log.rawValue, log.rawValue]
@@ -400,13 +385,11 @@ struct ClusterStart {
     let process = try Process.spawn(specification)
     try await loop.pollUntil(within: .seconds(10)) {
       CommandError(
-        "timed out waiting for the cluster supervisor to start",
-        advice: "see \(directory.logFile(of: "supervise"))")
+        "timed out waiting for the cluster supervisor to start", advice: "see \(logPath)")
     } _: {
       if let exit = try process.reapIfExited() {
         throw CommandError(
-          "the cluster supervisor exited with code \(exit.shellCode)",
-          advice: "see \(directory.logFile(of: "supervise"))")
+          "the cluster supervisor exited with code \(exit.shellCode)", advice: "see \(logPath)")
       }
       // The supervisor writes its PID to the lock file only after it has acquired the lock.
       return try ClusterProcesses(directory: directory).supervisor() == nil ? nil : true
@@ -468,5 +451,20 @@ struct ClusterStart {
     }
     await client.close()
     steps.printStep("namespaces", ManifestApplyPlanner.systemNamespaces.joined(separator: ", "))
+  }
+}
+
+extension ClusterDirectory {
+  /// Takes the lock of `keelson up` without waiting. Throws after an interrupted restore, unless
+  /// the caller is restoring.
+  func acquireUpLock(isRestoring: Bool = false) throws -> FileDescriptor {
+    let lock = try Files.open(upLock, [.write, .create], mode: 0o600)
+    guard try lock.tryLock() else {
+      throw CommandError(
+        "another keelson command is starting or changing the cluster in \(path)",
+        advice: "wait for it to finish")
+    }
+    if !isRestoring { try requireNoInterruptedRestore() }
+    return lock
   }
 }

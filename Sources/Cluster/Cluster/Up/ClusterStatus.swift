@@ -185,7 +185,7 @@ struct ClusterStatus {
   /// The maximum number of reconciler names in a row. Longer lists are shown as a count.
   private static let listedNamesMax = 3
 
-  /// Describes a candidate that leads these reconcilers.
+  /// Describes a leader election candidate that leads these reconcilers.
   static func leadershipText(leading names: [String]) -> String {
     guard !names.isEmpty else { return "standby" }
     return "leader for "
@@ -205,27 +205,21 @@ struct ClusterStatus {
   // MARK: - Pods
 
   static func pods(_ entries: [KeyValue], _ keys: NodeStoreKeys) -> [Pod] {
-    var names: [String: (desired: KeyValue?, actual: KeyValue?)] = [:]
-    for entry in entries {
-      for (prefix, isDesired) in [(keys.desiredPods, true), (keys.actualPods, false)]
-      where entry.key.hasPrefix(prefix) {
-        let uid = entry.key.dropFirst(prefix.count).text
-        if isDesired {
-          names[uid, default: (nil, nil)].desired = entry
-        } else {
-          names[uid, default: (nil, nil)].actual = entry
-        }
+    func entriesByUID(below prefix: Bytes) -> [String: KeyValue] {
+      entries.filter { $0.key.hasPrefix(prefix) }.reduce(into: [:]) {
+        $0[$1.key.dropFirst(prefix.count).text] = $1
       }
     }
-    return names.keys.sorted().map { uid in
-      let desired = parseJSON(names[uid]?.desired)
-      let actual = parseJSON(names[uid]?.actual)
+    let desiredPods = entriesByUID(below: keys.desiredPods)
+    let actualPods = entriesByUID(below: keys.actualPods)
+    return Set(desiredPods.keys).union(actualPods.keys).sorted().map { uid in
+      let (desired, actual) = (parseJSON(desiredPods[uid]), parseJSON(actualPods[uid]))
       let restarts = actual["status"]?["containerStatuses"]?.array?
         .compactMap { $0["restartCount"]?.int64 }.reduce(0, +)
       let name = desired["metadata"]?["name"] ?? actual["metadata"]?["name"]
       return Pod(
         uid: uid, name: name?.string ?? "",
-        isDesired: names[uid]?.desired != nil || actual["staticPod"] != nil,
+        isDesired: desiredPods[uid] != nil || actual["staticPod"] != nil,
         phase: actual["status"]?["phase"]?.string ?? "", restarts: restarts ?? 0)
     }
   }

@@ -20,8 +20,7 @@ struct ClusterStop {
     try stopStore()
   }
 
-  /// Stops everything except the store. A leaving host is removed after this step, while its member
-  /// can still vote.
+  /// Stops everything except the store, so that a leaving host's member can vote for its removal.
   func stopAllButStore() throws {
     let processes = try ClusterProcesses(directory: directory)
     let sidecars = SidecarPlan(store: plan, directory: directory)
@@ -43,32 +42,25 @@ struct ClusterStop {
       try names.flatMap { [try processes.process($0), try processes.predecessor(of: $0)] }
         .compactMap(\.self)
     }
+    func stop(_ label: String, _ names: [String], grace: Duration = .seconds(5)) throws {
+      try terminate(label, try runningProcesses(names), grace: grace, processes)
+    }
     let addOns = try runningProcesses(AddOnProcesses(plan: plan, directory: directory).names)
     if !addOns.isEmpty { try terminate("add-ons", addOns, grace: AddOnProcesses.grace, processes) }
     if let membership = plan.membership {
-      try terminate(
-        "keeper", try runningProcesses([HostMembership.hostAgentName]), grace: .seconds(5),
-        processes)
+      try stop("keeper", [HostMembership.hostAgentName])
       try APIVirtualIP(membership)?.release()
     }
     if !plan.hasStaticPods {
       // The grace period is longer than the time that API servers allow for requests in flight.
-      try terminate(
-        "API servers", try runningProcesses(plan.apiServers.map(\.name)), grace: .seconds(15),
-        processes)
+      try stop("API servers", plan.apiServers.map(\.name), grace: .seconds(15))
       // Stop the controllers before the agents, so that they do not treat a silent node as failed.
-      try terminate(
-        "components", try runningProcesses(plan.components.map(\.name)), grace: .seconds(5),
-        processes)
+      try stop("components", plan.components.map(\.name))
     }
-    try terminate("agents", try runningProcesses(plan.nodes), grace: .seconds(5), processes)
+    try stop("agents", plan.nodes)
     let pods = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     try terminate("pods", pods, grace: Self.podGrace, processes)
-    if let network {
-      try terminate(
-        "proxies and DNS", try runningProcesses(network.daemons.map(\.name)), grace: .seconds(5),
-        processes)
-    }
+    if let network { try stop("proxies and DNS", network.daemons.map(\.name)) }
   }
 
   func stopStore() throws {
@@ -86,11 +78,10 @@ struct ClusterStop {
       try network.remove()
       steps.printStep("network", "removed all network namespaces, links, routes and rules")
     }
-    do { try HostFirewall(plan: plan, directory: directory).removeRules(steps: steps) } catch {
-      throw CommandError(
-        "cannot remove the cluster's rules from the host firewall: \(error)",
-        advice: "fix the error, then run 'keelson down' again to finish the cleanup")
-    }
+    try CommandError.withContext(
+      "cannot remove the cluster's rules from the host firewall",
+      advice: "fix the error, then run 'keelson down' again to finish the cleanup"
+    ) { try HostFirewall(plan: plan, directory: directory).removeRules(steps: steps) }
   }
 
   /// Stops the pods of a host that gives up the node role. Its node components must have exited.
@@ -162,10 +153,8 @@ struct ClusterStop {
     let paths = try Files.list(directory.path).map { "\(directory.path)/\($0)" }
       .filter { $0 != directory.clusterFile && !retained.contains($0) }
     for path in paths + [directory.clusterFile] {
-      do throws(Errno) {
+      try CommandError.withContext("cannot remove \(path)") {
         try Self.remove(path, except: keepsData ? data : [])
-      } catch {
-        throw CommandError("cannot remove \(path): \(error)")
       }
     }
     for dataDirectory in data {

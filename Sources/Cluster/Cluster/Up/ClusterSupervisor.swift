@@ -31,7 +31,7 @@ final class ClusterSupervisor {
   private let system: ClusterProcesses
   private let logs: ComponentLogs
   private var processes: [String: SupervisedProcess] = [:]
-  /// The rows of the table, including those of static pods.
+  /// The rows of the process table, including those of static pods.
   private var rows: [ProcessTable.Row] = []
   private var program: String?
   private var isStopping = false
@@ -60,9 +60,7 @@ final class ClusterSupervisor {
   }
 
   init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws(Failure) {
-    self.directory = directory
-    self.loop = loop
-    self.logger = logger
+    (self.directory, self.loop, self.logger) = (directory, loop, logger)
     certificates = CertificateRenewalTimer(directory: directory, loop: loop, logger: logger)
     firewall = FirewallMonitor(directory: directory, logger: logger)
     network = NetworkMonitor(directory: directory, loop: loop, logger: logger)
@@ -135,20 +133,18 @@ final class ClusterSupervisor {
     try readTable()
     updatePodRoutes()
     network.start()
-    let grants = loop.scheduleRepeating(every: Self.repairInterval) { [self] in
-      restoreKeyOwnership()
-      status.listenAndKillTimedOut()
-    }
-    let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
-    let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
-    let polls = loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll)
-    let heartbeats = loop.scheduleRepeating(every: Self.repairInterval, heartbeat.write)
+    let timers = [
+      loop.scheduleRepeating(every: Self.repairInterval) { [self] in
+        restoreKeyOwnership()
+        status.listenAndKillTimedOut()
+      },
+      loop.scheduleRepeating(every: Self.repairInterval, repairNetwork),
+      loop.scheduleRepeating(every: Self.repairInterval, rotateLogs),
+      loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll),
+      loop.scheduleRepeating(every: Self.repairInterval, heartbeat.write),
+    ]
     loop.run { isStopping }
-    grants.cancel()
-    heartbeats.cancel()
-    polls.cancel()
-    rotations.cancel()
-    repairs.cancel()
+    for timer in timers { timer.cancel() }
   }
 
   /// Repairs the bridge's nftables table. The bridge belongs to no node, so no proxy or agent
@@ -205,11 +201,10 @@ final class ClusterSupervisor {
   // MARK: - Events
 
   private func handleSignal(_ signal: Signal) {
-    if signal == .child {
-      reapChildren()
-    } else if signal == .hangUp {
-      execNewProgram()
-    } else {
+    switch signal {
+    case .child: reapChildren()
+    case .hangUp: execNewProgram()
+    default:
       logger.info("shutting down; supervised processes keep running", ["signal": signal.number])
       isStopping = true
     }
@@ -238,8 +233,8 @@ final class ClusterSupervisor {
     }
   }
 
-  /// Loads the table and adds its new rows. Removing a row does not stop its process, but a removed
-  /// add-on is no longer restarted.
+  /// Loads the process table and supervises its new rows. Removing a row does not stop its process,
+  /// but a removed add-on is no longer restarted.
   private func readTable() throws(Failure) {
     let bytes: Bytes
     do throws(Errno) { bytes = try Files.read(directory.processesFile) } catch {

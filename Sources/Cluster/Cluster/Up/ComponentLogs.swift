@@ -25,7 +25,7 @@ struct ComponentLogs {
     return try Files.open(path, [.write, .create, .append], mode: 0o600)
   }
 
-  /// If the log's process does not pause in time, nothing changes.
+  /// Rotates a full log. If its process does not pause in time, nothing changes.
   func rotate(_ name: String) throws(Errno) {
     let path = processes.directory.logFile(of: name)
     let temporaryPath = path + ".1.new"

@@ -28,10 +28,8 @@ struct ControlPlaneLabel {
       guard node.meta.labels[Self.key] == nil else { return true }
       var labeled = node.json
       labeled.editMember("metadata") { $0.editMember("labels") { $0[Self.key] = "" } }
-      var context = DirectObjectClient.makePlanContext()
-      let transaction = try access.registry.transaction(
-        for: Step([.update(from: node, to: labeled)]), in: view, context: &context)
-      return try await access.commit(transaction) ? true : nil
+      return try await access.commit(Step([.update(from: node, to: labeled)]), in: view)
+        ? true : nil
     }
   }
 
@@ -42,8 +40,7 @@ struct ControlPlaneLabel {
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {
       return nil
     }
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    try await store.closingAfter {
+    try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
       let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
       let found = try await store.client.range(RangeRequest(key: key))
       var request = WatchCreateRequest(key: key, startRevision: (found.header?.revision ?? 0) + 1)
@@ -51,7 +48,7 @@ struct ControlPlaneLabel {
       var batches = store.client.watch(request).makeAsyncIterator()
       var isNew = !found.kvs.isEmpty
       repeat {
-        if isNew { try await add(toNode: name, DirectObjectClient(client: store.client)) }
+        if isNew { try await add(toNode: name, store.objects) }
         guard let batch = try await batches.next(isolation: #isolation) else { return }
         isNew = batch.events.contains { $0.kv?.version == 1 }
       } while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints
@@ -66,10 +63,7 @@ struct ControlPlaneLabel {
       guard let node = view[key], node.meta.labels[Self.key] != nil else { return }
       var unlabeled = node.json
       unlabeled.editMember("metadata") { $0.editMember("labels") { $0[Self.key] = nil } }
-      var context = DirectObjectClient.makePlanContext()
-      let transaction = try access.registry.transaction(
-        for: Step([.update(from: node, to: unlabeled)]), in: view, context: &context)
-      if try await access.commit(transaction) { return }
+      if try await access.commit(Step([.update(from: node, to: unlabeled)]), in: view) { return }
     }
   }
 
@@ -79,7 +73,7 @@ struct ControlPlaneLabel {
     guard plan.membership == nil, let name = plan.nodes.first else { return }
     let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     do { try await add(toNode: name, DirectObjectClient(client: client)) } catch {
-      let reason = (error as? CommandError)?.message ?? "\(error)"
+      let reason = error.messageWithoutAdvice
       printError("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")
     }
     await client.close()

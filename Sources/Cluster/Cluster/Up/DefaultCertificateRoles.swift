@@ -24,17 +24,16 @@ enum DefaultCertificateRoles {
       prefixPermission("/cluster/", .read), ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])
 
-  /// Has access to every kind, including future ones, because namespace deletion and garbage
-  /// collection delete objects of any kind. It also writes the nodes' desired state and the network
-  /// data.
+  /// The controller manager writes the nodes' desired state, the network data and every kind, even
+  /// future ones, because namespace deletion and garbage collection delete objects of any kind.
   private static let controllerManager = role(
     "controller-manager",
     ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefixPermission($0, .readWrite) }
       + electionPermissions(ReconcilerTable.controllerManagerReconcilers()))
 
-  /// Binds and preempts pods, chooses their volumes and devices, and updates their disruption
-  /// budgets. All other access is read-only. Additional schedulers use elections whose names start
-  /// with `scheduler-`.
+  /// The scheduler binds and preempts pods, chooses their volumes and devices, and updates their
+  /// disruption budgets. All other access is read-only. Additional schedulers use elections whose
+  /// names start with `scheduler-`.
   private static let scheduler = role(
     "scheduler",
     [
@@ -45,7 +44,8 @@ enum DefaultCertificateRoles {
       prefixPermission("/registry/persistentvolumeclaims/", .readWrite),
       prefixPermission("/registry/poddisruptionbudgets/", .readWrite),
       prefixPermission("/election/scheduler-", .readWrite),
-    ] + [prefixPermission("/registry/resourceclaims/", .readWrite)]
+      prefixPermission("/registry/resourceclaims/", .readWrite),
+    ]
       + ["csidrivers", "csinodes", "csistoragecapacities", "deviceclasses", "resourceslices"].map {
         prefixPermission("/registry/\($0)/", .read)
       }
@@ -53,9 +53,9 @@ enum DefaultCertificateRoles {
         prefixPermission("\($0.prefix)", .read)
       } + electionPermissions(ReconcilerTable.schedulerReconcilers()))
 
-  /// Has access to all API objects (RBAC restricts each user), Service IP allocations, and the
-  /// elections. The web UI stores its sessions and reads the nodes' keys for `why`. The history
-  /// stores its encryption key and its purges.
+  /// The API server accesses all API objects (RBAC restricts each user), Service IP allocations and
+  /// the elections. Its dashboard stores sessions and reads the nodes' keys for `keelson why`. Its
+  /// history stores an encryption key and its purges.
   private static let apiServer = role(
     "apiserver",
     [

@@ -24,8 +24,8 @@ struct DerivedClusterFiles {
     }
   }
 
-  /// Writes the table and the static pod manifests. Each write also makes the supervisor check the
-  /// certificates.
+  /// Writes the process table and the static pod manifests. Each write also makes the supervisor
+  /// check the certificates.
   func write(_ table: ProcessTable, of plan: ClusterPlan) throws {
     try Files.replace(directory.processesFile, with: table.encoded)
     for row in table.rows where row.isPod {
@@ -36,14 +36,12 @@ struct DerivedClusterFiles {
 
   func readProcessTable(at path: String? = nil) throws -> ProcessTable {
     let path = path ?? directory.processesFile
-    do {
-      return try ProcessTable(decoding: try Files.read(path))
-    } catch {
-      throw CommandError("cannot read \(path): \(error)")
+    return try CommandError.withContext("cannot read \(path)") {
+      try ProcessTable(decoding: Files.read(path))
     }
   }
 
-  /// Returns the static pod of a row. It runs as a host process, so it needs no image.
+  /// Returns the static pod for a component. It runs as a host process, so it needs no image.
   private func staticPodManifest(of row: ProcessTable.Row) -> JSONValue {
     let command =
       [row.arguments[0], Command.recordPID.name, directory.pidFile(of: row.name)] + row.arguments

@@ -6,8 +6,8 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// The first step of `keelson down`. While all components still run, the node agents remove their
-/// pods from the Services, run their hooks and stop their containers.
+/// Stops the pods at the start of `keelson down`. While all components still run, the node agents
+/// remove their pods from the Services, run their hooks and stop their containers.
 struct GracefulStop {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -38,7 +38,7 @@ struct GracefulStop {
       for files in all { try await wait(for: files) }
       steps.printStep("containers", "stopped gracefully")
     } catch {
-      let reason = (error as? CommandError)?.message ?? "\(error)"
+      let reason = error.messageWithoutAdvice
       printError("Warning: stopping the pods without their hooks and grace periods: \(reason)")
     }
   }

@@ -111,9 +111,8 @@ struct Kubeconfig {
   /// clusters use those names. An entry with the same address or CA is reused, because it belongs
   /// to the same cluster or to a cluster that it replaced.
   func availableName(for other: Kubeconfig) -> String {
-    let (newCluster, clusters) = (
-      other.value["clusters"]?[0]?["cluster"], value["clusters"]?.array ?? []
-    )
+    let newCluster = other.value["clusters"]?[0]?["cluster"]
+    let clusters = value["clusters"]?.array ?? []
     let names = [Self.name] + (0..<clusters.count).map { "\(Self.name)\($0 + 2)" }
     func cluster(_ name: String) -> JSONValue? {
       clusters.first { $0["name"]?.string == name }?["cluster"]

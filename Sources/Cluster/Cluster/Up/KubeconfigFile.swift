@@ -37,11 +37,9 @@ struct KubeconfigFile {
     let name = merged.availableName(for: addition)
     merged.merge(addition.renamed(to: name))
     if merged.encoded != before.text {
-      do throws(Errno) {
+      try CommandError.withContext("cannot write \(target)", advice: "omit --merge-kubeconfig") {
         if !exists { try Files.makeDirectories(Files.directory(of: target)) }
         try Files.replace(target, with: merged.encoded, mode: mode)
-      } catch {
-        throw CommandError("cannot write \(target): \(error)", advice: "omit --merge-kubeconfig")
       }
     }
     return "added context \(name) to \(path) and set it as the current context"

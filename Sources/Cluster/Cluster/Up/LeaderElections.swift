@@ -20,11 +20,9 @@ struct LeaderElections {
   static func read(_ client: StoreClient, on host: Host? = nil) async throws(StoreError)
     -> LeaderElections
   {
-    let prefix = KeyCollection.candidates.prefix
-    let end = Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
     var elections = LeaderElections()
     elections.host = host
-    for kv in try await client.range(RangeRequest(key: prefix, rangeEnd: end)).kvs {
+    for kv in try await client.range(RangeRequest(prefix: KeyCollection.candidates.prefix)).kvs {
       guard case .candidate(let reconciler, _)? = StoreKey(kv.key) else { continue }
       elections.candidates.append(
         Candidate(
@@ -42,14 +40,12 @@ struct LeaderElections {
 
   /// Whether this process of the component is a candidate in any election.
   func isCandidate(_ component: ClusterComponent, _ process: ProcessStatus) -> Bool {
-    let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
-    return candidates.contains { $0.identity == identity }
+    candidates.map(\.identity).contains(identity(component, process))
   }
 
   /// Returns the names of the elections in which this process is the oldest candidate.
   func reconcilersLedBy(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
-    let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
-    return leaders.filter { $0.identity == identity }.map(\.reconciler)
+    leaders.filter { $0.identity == identity(component, process) }.map(\.reconciler)
   }
 
   /// Returns the identity of a reconciler's leader, such as `scheduler-4711`, or nil if it has no
@@ -66,8 +62,8 @@ struct LeaderElections {
     }
   }
 
-  static func identity(_ component: ClusterComponent, _ process: ProcessStatus) -> String {
-    "\(component.role.rawValue)-\(process.pid)"
+  private func identity(_ component: ClusterComponent, _ process: ProcessStatus) -> String {
+    "\(component.role.rawValue)-\(process.pid)" + (host.map { "@" + $0.name } ?? "")
   }
 
   private var leaders: [Candidate] {

@@ -11,12 +11,8 @@ extension ProcessSample {
       let bits = mask.flatMap { UInt64($0, radix: 16) } ?? 0
       return bits >> UInt64(LivenessProbe.signal.number - 1) & 1 == 1
     }
-    let probe: LivenessProbeState =
-      if !hasProbeSignal(in: "SigBlk") { .unsupported } else if hasProbeSignal(in: "ShdPnd") {
-        .pending
-      } else {
-        .idle
-      }
+    var probe: LivenessProbeState = hasProbeSignal(in: "ShdPnd") ? .pending : .idle
+    if !hasProbeSignal(in: "SigBlk") { probe = .unsupported }
     // The other threads matter only if the main thread does not respond.
     let states = probe == .pending ? try process.threadStates() : [process.state]
     let isBusy = states.contains { "RDt".contains($0) }

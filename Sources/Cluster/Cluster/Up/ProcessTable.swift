@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import JSON
 
 /// The processes that `keelson supervise` keeps running, stored in `run/processes.json`.
@@ -33,15 +34,14 @@ struct ProcessTable: Hashable, Sendable {
   subscript(name: String) -> Row? { rows.first { $0.name == name } }
 
   var encoded: Bytes {
+    let processes = rows.map { row -> JSONValue in
+      [
+        "name": row.name.json, "isPod": row.isPod.json, "isAddOn": row.isAddOn.json,
+        "arguments": row.arguments.json,
+      ]
+    }
     let value: JSONValue = [
-      "format": .string(Self.format), "program": program.map(JSONValue.string) ?? .null,
-      "processes": .array(
-        rows.map {
-          [
-            "name": .string($0.name), "isPod": .bool($0.isPod), "isAddOn": .bool($0.isAddOn),
-            "arguments": .array($0.arguments.map { .string($0) }),
-          ]
-        }),
+      "format": Self.format.json, "program": program.json, "processes": .array(processes),
     ]
     return Bytes(value.text(.indented) + "\n")
   }

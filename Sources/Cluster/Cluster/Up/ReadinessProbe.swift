@@ -40,13 +40,9 @@ struct ReadinessProbe: Sendable {
   )
     throws(CryptoError)
   {
-    let administrator = TLSCredentials(
-      certificateFile: directory.certificateFile("api/kubernetes-admin"),
-      privateKeyFile: directory.privateKeyFile("api/kubernetes-admin"))
-    let tls = try TLSContext(
-      .client(
-        administrator, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
-    )
+    let administrator = directory.credentials("api/kubernetes-admin")
+    let caFile = plan.caBundlePath(.api, in: directory)
+    let tls = try TLSContext(.client(administrator, trustedFile: caFile, protocols: ["http/1.1"]))
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls), bodyBytesMax: bodyBytesMax)
     self.loop = loop
   }

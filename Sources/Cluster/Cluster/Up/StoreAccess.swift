@@ -19,6 +19,15 @@ struct StoreAccess {
       endpoints: endpoints ?? access.endpoints, credentials: access.credentials,
       options: StoreClientOptions(requestTimeout: timeout), loop: loop)
   }
+
+  /// Runs `body` with a new client, and closes the client afterward.
+  func withStore<Value>(
+    _ endpoints: [String]? = nil, timeout: Duration = .seconds(5),
+    _ body: (HostStore) async throws -> Value
+  ) async throws -> Value {
+    let store = HostStore(try client(endpoints, timeout: timeout))
+    return try await store.closingAfter { try await body(store) }
+  }
 }
 
 extension ClusterPlan {

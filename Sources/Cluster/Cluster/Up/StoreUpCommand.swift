@@ -10,35 +10,28 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson store up")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
-    flags.declare(
-      "pid-file", .text,
-      help: "file in which to write the PID of the cluster supervisor (the process that "
-        + "starts and restarts the components), for systemd's PIDFile=")
+    flags.declareSupervisorPIDFile()
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        let directory = try ClusterDirectory(clusterPath(values))
-        let steps = StepPrinter()
-        let start = ClusterStart(
-          directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps)
-        let plan: ClusterPlan
-        if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
-          !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()
-        {
-          plan = cluster
-          try await awaitMembers(ofRunning: cluster, start)
-          printOutput("The store is already running as part of the cluster in \(directory.path):")
-        } else {
-          plan = try await start.run()
-          steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s:")
-        }
-        printOutput(
-          try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
-        printOutput(try storeCommandExamples(plan, directory))
-        return try writeSupervisorPIDFile(of: directory, values)
-      }
+  } runAsync: { values, loop in
+    let directory = try ClusterDirectory(clusterPath(values))
+    let steps = StepPrinter()
+    let start = ClusterStart(
+      directory: directory, loop: loop, options: try .forStoreUp(values), steps: steps)
+    let plan: ClusterPlan
+    if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
+      !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()
+    {
+      plan = cluster
+      try await awaitMembers(ofRunning: cluster, start)
+      printOutput("The store is already running as part of the cluster in \(directory.path):")
+    } else {
+      plan = try await start.run()
+      steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s:")
     }
+    printOutput(
+      try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
+    printOutput(try storeCommandExamples(plan, directory))
+    return try writeSupervisorPIDFile(of: directory, values)
   }
 
   /// `keelson store down`: stops what `keelson store up` started.
@@ -50,42 +43,37 @@ extension Command {
       "purge", .boolean,
       help: "also delete the cluster directory, including the data and certificates")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { _ in
-        let directory = try ClusterDirectory(clusterPath(values))
-        guard let plan = try ClusterPlan.read(directory) else {
-          throw CommandError(
-            "no store in \(directory.path)", advice: "create one with 'keelson store up'")
-        }
-        let purges = values.boolean("purge")
-        guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
-          throw CommandError(
-            "the store in \(directory.path) is part of a cluster, so it cannot be "
-              + (purges ? "deleted separately" : "stopped separately"),
-            advice: purges
-              ? "to delete the whole cluster, run 'keelson down --purge'"
-              : plan.membership != nil
-                ? "to stop everything on this host, run 'keelson down'"
-                : "to stop the whole cluster, run 'keelson down'; "
-                  + "to start only the store afterward, run 'keelson store up'")
-        }
-        let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
-        try stop.run()
-        if purges { try stop.purge(namedAs: clusterPath(values)) }
-        return 0
-      }
+  } runAsync: { values, _ in
+    let directory = try ClusterDirectory(clusterPath(values))
+    guard let plan = try ClusterPlan.read(directory) else {
+      throw CommandError(
+        "no store in \(directory.path)", advice: "create one with 'keelson store up'")
     }
+    let purges = values.boolean("purge")
+    guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
+      throw CommandError(
+        "the store in \(directory.path) is part of a cluster, so it cannot be "
+          + (purges ? "deleted separately" : "stopped separately"),
+        advice: purges
+          ? "to delete the whole cluster, run 'keelson down --purge'"
+          : plan.membership != nil
+            ? "to stop everything on this host, run 'keelson down'"
+            : "to stop the whole cluster, run 'keelson down'; "
+              + "to start only the store afterward, run 'keelson store up'")
+    }
+    let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
+    try stop.run()
+    if purges { try stop.purge(namedAs: clusterPath(values)) }
+    return 0
   }
 }
 
 /// Waits for the members of a cluster that `keelson up` started, and changes nothing.
 private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) async throws {
   let options = start.options
-  guard options.members ?? plan.members.count == plan.members.count,
-    options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
+  let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
+  guard hasSameMembers, options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
   else {
-    let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
     let flag = hasSameMembers ? "--quota-backend-bytes" : "--members"
     let fix = hasSameMembers ? "pass the flag to 'keelson up' instead" : "omit the flag"
     throw CommandError(

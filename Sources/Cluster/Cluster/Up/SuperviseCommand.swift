@@ -13,21 +13,19 @@ extension Command {
     var flags = FlagSet(command: "keelson supervise", environmentPrefixes: ["KEELSON_"])
     flags.declare("dir", .text, help: "cluster directory")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      do {
-        let loop = try EventLoop()
-        let directory = try ClusterDirectory(clusterPath(values))
-        try ClusterSupervisor(directory: directory, loop: loop, logger: Logger("supervise")).run()
-        return 0
-      } catch let failure as ClusterSupervisor.Failure {
-        printError("supervise: \(failure.message)")
-        if case .locked = failure { return 75 }
-        return 1
-      } catch {
-        printError("supervise: \(error)")
-        return 1
-      }
+  } runWithValues: { values in
+    do {
+      let loop = try EventLoop()
+      let directory = try ClusterDirectory(clusterPath(values))
+      try ClusterSupervisor(directory: directory, loop: loop, logger: Logger("supervise")).run()
+      return 0
+    } catch let failure as ClusterSupervisor.Failure {
+      printError("supervise: \(failure.message)")
+      if case .locked = failure { return 75 }
+      return 1
+    } catch {
+      printError("supervise: \(error)")
+      return 1
     }
   }
 

@@ -39,54 +39,47 @@ extension Command {
     flags.declare(
       "ignore-restore", .boolean,
       help: "start with this host's own data although the cluster was restored on another host")
-    flags.declare(
-      "pid-file", .text,
-      help: "file in which to write the PID of the cluster supervisor (the process that "
-        + "starts and restarts the components), for systemd's PIDFile=")
+    flags.declareSupervisorPIDFile()
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        let directory = try ClusterDirectory(clusterPath(values))
-        let steps = StepPrinter()
-        if values.isGiven("pid-file") { try directory.requireClusterAtBoot() }
-        var start = ClusterStart(
-          directory: directory, loop: loop, options: try ClusterOptions(values), steps: steps,
-          waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
-          discardedLogPosition: values.givenText("discard-log-from"),
-          restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
-          change: try HostChangeOptions(values))
-        let userKubeconfig =
-          values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
-        try userKubeconfig?.requireReadable()
-        let ingress = start.options.ingress
-        if userKubeconfig != nil || ingress != nil, let plan = try ClusterPlan.read(directory),
-          !plan.isStoreOnly
-        {
-          try plan.requireControlPlane()
-        }
-        if ingress != nil, !start.waits {
-          throw InvalidFlagError("--ingress cannot be combined with --no-wait")
-        }
-        if values.boolean("ignore-restore") { try directory.ignoreRestoreConflict() }
-        try await ServerReconnection(directory: directory, loop: loop).run(values, start: &start)
-        let plan = try await start.run()
-        try await ingress?.apply(
-          in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
-        if let userKubeconfig {
-          let kubeconfig = try directory.withFilesLocked {
-            try Kubeconfig.makeSelfContained(plan, directory: directory)
-          }
-          steps.printStep("kubeconfig", try userKubeconfig.merge(kubeconfig))
-        }
-        guard start.waits else { return try writeSupervisorPIDFile(of: directory, values) }
-        if values.boolean("demo") {
-          try await ClusterDemo(plan: plan, directory: directory, loop: loop, steps: steps).run()
-        }
-        try await printSummary(of: plan, in: directory, loop: loop, steps: steps)
-        return try writeSupervisorPIDFile(of: directory, values)
-      }
+  } runAsync: { values, loop in
+    let directory = try ClusterDirectory(clusterPath(values))
+    let steps = StepPrinter()
+    if values.isGiven("pid-file") { try directory.requireClusterAtBoot() }
+    var start = ClusterStart(
+      directory: directory, loop: loop, options: try ClusterOptions(values), steps: steps,
+      waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
+      discardedLogPosition: values.givenText("discard-log-from"),
+      restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
+      change: try HostChangeOptions(values))
+    let userKubeconfig =
+      values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
+    try userKubeconfig?.requireReadable()
+    let ingress = start.options.ingress
+    if userKubeconfig != nil || ingress != nil, let plan = try ClusterPlan.read(directory),
+      !plan.isStoreOnly
+    {
+      try plan.requireControlPlane()
     }
+    if ingress != nil, !start.waits {
+      throw InvalidFlagError("--ingress cannot be combined with --no-wait")
+    }
+    if values.boolean("ignore-restore") { try directory.ignoreRestoreConflict() }
+    try await ServerReconnection(directory: directory, loop: loop).run(values, start: &start)
+    let plan = try await start.run()
+    try await ingress?.apply(
+      in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
+    if let userKubeconfig {
+      let kubeconfig = try directory.withFilesLocked {
+        try Kubeconfig.makeSelfContained(plan, directory: directory)
+      }
+      steps.printStep("kubeconfig", try userKubeconfig.merge(kubeconfig))
+    }
+    guard start.waits else { return try writeSupervisorPIDFile(of: directory, values) }
+    if values.boolean("demo") {
+      try await ClusterDemo(plan: plan, directory: directory, loop: loop, steps: steps).run()
+    }
+    try await printSummary(of: plan, in: directory, loop: loop, steps: steps)
+    return try writeSupervisorPIDFile(of: directory, values)
   }
 
   private static func printSummary(
@@ -122,27 +115,34 @@ extension Command {
       help: "maximum termination grace period for pods; with 0s or --purge, they get no preStop "
         + "hook and at most 10s")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      if values.boolean("purge"), plan.membership != nil {
-        throw CommandError(
-          "cannot use --purge on a host that is part of a multi-host cluster",
-          advice: "run 'keelson reset' to remove this host from the cluster")
-      }
-      guard values.duration("grace-period") >= .zero else {
-        throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
-      }
-      let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
-      if !values.boolean("purge") {
-        try await GracefulStop(plan: plan, directory: directory, loop: loop)
-          .run(gracePeriod: values.duration("grace-period"), steps: stop.steps)
-      }
-      try stop.run()
-      guard values.boolean("purge") else { return 0 }
-      try stop.purge(namedAs: clusterPath(values))
-      directory.setUsedMarker(false)
-      return 0
+  } runOnCluster: { values, plan, directory, loop in
+    if values.boolean("purge"), plan.membership != nil {
+      throw CommandError(
+        "cannot use --purge on a host that is part of a multi-host cluster",
+        advice: "run 'keelson reset' to remove this host from the cluster")
     }
+    guard values.duration("grace-period") >= .zero else {
+      throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
+    }
+    let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
+    if !values.boolean("purge") {
+      try await GracefulStop(plan: plan, directory: directory, loop: loop)
+        .run(gracePeriod: values.duration("grace-period"), steps: stop.steps)
+    }
+    try stop.run()
+    guard values.boolean("purge") else { return 0 }
+    try stop.purge(namedAs: clusterPath(values))
+    directory.setUsedMarker(false)
+    return 0
+  }
+}
+
+extension FlagSet {
+  mutating func declareSupervisorPIDFile() {
+    declare(
+      "pid-file", .text,
+      help: "file in which to write the PID of the cluster supervisor (the process that "
+        + "starts and restarts the components), for systemd's PIDFile=")
   }
 }
 
@@ -156,12 +156,10 @@ func writeSupervisorPIDFile(of directory: ClusterDirectory, _ values: FlagValues
   guard values.isGiven("pid-file") else { return 0 }
   ServiceCgroup.adoptProcesses(clusterOf: pid)
   let path = values.text("pid-file")
-  do {
+  try CommandError.withContext("the cluster is running, but --pid-file \(path) cannot be written") {
     try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
-    return 0
-  } catch {
-    throw CommandError("the cluster is running, but --pid-file \(path) cannot be written: \(error)")
   }
+  return 0
 }
 
 /// Returns example commands that work on this host.

@@ -9,19 +9,17 @@ import Linux
 /// it continues in an unhealthy cluster, which is a common reason for a restart.
 struct ComponentRestart {
   let plan: ClusterPlan
-  /// The start that this restart is a part of. It holds the lock of `up`.
+  /// The `keelson up` that requested the restart, and that holds `up.lock`.
   let start: ClusterStart
 
   func run() async throws {
     guard let currentProcess = try ProcessStatus.read(pid: Machine.processID) else {
       throw Errno.noProcess
     }
-    let (directory, loop) = (start.directory, start.loop)
     let upgrade = HostUpgrade(
-      plan: plan, directory: directory, loop: loop, earliestStartTicks: currentProcess.startTicks,
-      steps: start.steps)
-    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
-      .acquireLock()
+      plan: plan, directory: start.directory, loop: start.loop,
+      earliestStartTicks: currentProcess.startTicks, steps: start.steps)
+    let lock = try await upgrade.replacement.acquireLock()
     let changes = try upgrade.outdatedProcesses()
     try await upgrade.perform([.checkVersions, .savePreviousVersion], changes)
     do {

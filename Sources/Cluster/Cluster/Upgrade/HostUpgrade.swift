@@ -34,6 +34,7 @@ struct HostUpgrade {
   private var files: DerivedClusterFiles { DerivedClusterFiles(directory: directory) }
   private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
   private var previous: PreviousVersion { PreviousVersion(directory: directory) }
+  var replacement: ProcessReplacement { .init(plan: plan, directory: directory, loop: loop) }
 
   /// Returns the processes that must be replaced to run this executable, in upgrade order.
   func outdatedProcesses() throws -> [OutdatedProcess] {
@@ -44,12 +45,8 @@ struct HostUpgrade {
       return OutdatedProcess(
         name: "supervise", running: running, row: nil, runsOtherProgram: runsOtherProgram)
     }
-    return (outdatedSupervisor.map { [$0] } ?? [])
-      + (try outdatedProcesses(under: try ClusterCommandLines(plan, directory: directory).table))
-  }
-
-  private func outdatedProcesses(under table: ProcessTable) throws -> [OutdatedProcess] {
-    try table.rows.compactMap(outdatedProcess)
+    let rows = try ClusterCommandLines(plan, directory: directory).table.rows
+    return try (outdatedSupervisor.map { [$0] } ?? []) + rows.compactMap(outdatedProcess)
   }
 
   private func outdatedProcess(_ row: ProcessTable.Row) throws -> OutdatedProcess? {
@@ -66,7 +63,7 @@ struct HostUpgrade {
       name: row.name, running: running, row: row, runsOtherProgram: runsOtherProgram)
   }
 
-  /// Observes the host. `table` is the desired process table, or nil for that of this binary.
+  /// `table` is the desired process table, or nil for that of this binary.
   func makeUpgradePlan(_ changes: [OutdatedProcess], under table: ProcessTable? = nil) throws
     -> UpgradePlan
   {
@@ -102,11 +99,8 @@ struct HostUpgrade {
 
   /// Throws if this binary cannot replace the one that is running.
   private func checkVersions(_ changes: [OutdatedProcess]) async throws {
-    guard
-      let old = changes.first(where: \.runsOtherProgram).map({
-        KeelsonExecutable($0.running.program)
-      })
-    else { return }
+    guard let change = changes.first(where: \.runsOtherProgram) else { return }
+    let old = KeelsonExecutable(change.running.program)
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
       throw CommandError(
         "cannot switch to this keelson binary: the running version may have written a newer "
@@ -114,9 +108,8 @@ struct HostUpgrade {
         advice: "see 'keelson help upgrades' for how to roll back")
     }
     guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
-    for version in try await BootstrapClient(directory: directory, loop: loop).controlPlaneVersions(
-      plan)
-    {
+    let client = BootstrapClient(directory: directory, loop: loop)
+    for version in try await client.controlPlaneVersions(plan) {
       if let skewError = VersionSkew.skewViolation(
         to: ProductVersion.text, roles: plan.roles, controlPlane: version)
       {
@@ -144,9 +137,8 @@ struct HostUpgrade {
 
   /// Returns the number of processes that were replaced.
   func apply() async throws -> Int {
-    let upLock = try makeClusterStart().acquireLock()
-    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
-      .acquireLock()
+    let upLock = try directory.acquireUpLock()
+    let lock = try await replacement.acquireLock()
     let changes = try outdatedProcesses()
     try await perform(try withCommandErrors(try makeUpgradePlan(changes).steps), changes)
     try lock.unlock()
@@ -154,8 +146,8 @@ struct HostUpgrade {
     return changes.count
   }
 
-  /// Performs steps of `UpgradePlan`. For steps that change the host, the caller must hold both
-  /// locks. `previousTable` is set for a rollback.
+  /// Performs steps of `UpgradePlan`. For steps that change the host, the caller must hold
+  /// `up.lock` and `replacement.lock`. `previousTable` is set for a rollback.
   func perform(
     _ planned: [UpgradePlan.Step], _ changes: [OutdatedProcess], previousTable: ProcessTable? = nil
   ) async throws {
@@ -191,10 +183,8 @@ struct HostUpgrade {
         guard plan.hasCAKeys else { continue }
         try await CertificateRolesUpgrade(
           plan: plan, directory: directory, loop: loop, steps: steps
-        )
-        .run()
-        try await ReservedHostPorts.publish(
-          to: StoreAccess(plan: plan, directory: directory, loop: loop))
+        ).run()
+        try await ReservedHostPorts.publish(to: access)
       case .labelNode:
         try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: directory)
       }
@@ -210,9 +200,7 @@ struct HostUpgrade {
   private func canReadStore(_ program: KeelsonExecutable) async -> Bool {
     let format = program.storeFormat
     guard format < StoreConfiguration.newestFormat else { return true }
-    guard format >= 3,
-      let client = try? StoreAccess(plan: plan, directory: directory, loop: loop).client()
-    else { return false }
+    guard format >= 3, let client = try? access.client() else { return false }
     let isUnused: Bool
     do throws(StoreError) {
       isUnused = try await client.sendAuthRequest(AuthStatusRequest()).authRevision == 1
@@ -229,9 +217,8 @@ struct HostUpgrade {
   /// members were not rolled back, because that version cannot read their data format.
   func rollBack() async throws -> Bool {
     var table = try previous.readProcessTable()
-    let upLock = try makeClusterStart().acquireLock()
-    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
-      .acquireLock()
+    let upLock = try directory.acquireUpLock()
+    let lock = try await replacement.acquireLock()
     let includesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
     let currentTable = try files.readProcessTable()
     // Add-ons may have been enabled or disabled since the upgrade.
@@ -240,7 +227,7 @@ struct HostUpgrade {
     if !includesMembers {
       table.rows = table.rows.map { isMember($0.name) ? currentTable[$0.name] ?? $0 : $0 }
     }
-    let changes = try outdatedProcesses(under: table)
+    let changes = try table.rows.compactMap(outdatedProcess)
     let rollback = try withCommandErrors(try makeUpgradePlan(changes, under: table).rollbackSteps)
     try await perform(rollback, changes, previousTable: table)
     try lock.unlock()
@@ -263,7 +250,6 @@ struct HostUpgrade {
 
   private func replace(_ row: ProcessTable.Row) async throws {
     guard let change = try outdatedProcess(row) else { return }
-    let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
     steps.printStep(row.name, try await replacement.replace(change.running.process, by: row))
   }
 

@@ -36,9 +36,9 @@ struct PreUpgradeBackup {
       let target = try BackupDirectory(
         parent ?? directory.backups, series: plan.backupSeries(.preUpgrade))
       let path = try await target.unusedPath(format, loop: loop)
-      var backup = ClusterBackup(plan: plan, directory: directory, loop: loop)
-      backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
-      (backup.keepsReserve, backup.includesHostData) = (true, false)
+      let backup = ClusterBackup(
+        plan: plan, directory: directory, loop: loop, passphrase: settings.backupPassphrase,
+        keepsReserve: true, includesHostData: false)
       if plan.hasCAKeys {
         _ = try await backup.write(to: path)
       } else {
@@ -53,9 +53,8 @@ struct PreUpgradeBackup {
       // Such a store gains backup support only through the upgrade.
       steps.printStep("backup", "skipped: the running store is too old to write snapshots")
     } catch {
-      let reason = (error as? CommandError)?.message ?? "\(error)"
       throw CommandError(
-        "the backup before the upgrade failed: \(reason)",
+        "the backup before the upgrade failed: \(error.messageWithoutAdvice)",
         advice: "nothing was upgraded; fix the error, or use --skip-backup")
     }
   }
@@ -69,8 +68,7 @@ struct PreUpgradeBackup {
     // Ignore errors: either the file has already been renamed, or an earlier error is being
     // reported.
     defer { try? Files.remove(partial) }
-    let store = HostStore(try access.client())
-    try await store.closingAfter {
+    try await access.withStore { store in
       try await ClusterBackup.readSnapshot(from: store.client) { chunk in
         try BackupDiskReserve.requireFreeSpace(writing: chunk.count, to: parent)
         try file.write(chunk)

@@ -17,10 +17,8 @@ struct PreviousVersion {
   func saveExecutableAndTable(_ changes: [HostUpgrade.OutdatedProcess], of next: ProcessTable)
     throws -> Bool
   {
-    let executableStatus = try Files.status(try Machine.executablePath())
-    let successor = Bytes(
-      "\(executableStatus.inode) \(executableStatus.size) \(executableStatus.modifiedNanoseconds)\n"
-    )
+    let file = try Files.status(try Machine.executablePath())
+    let successor = Bytes("\(file.inode) \(file.size) \(file.modifiedNanoseconds)\n")
     let old = changes.filter { $0.runsOtherProgram && $0.row != nil }
     guard let first = old.first else { return false }
     if Files.exists(successorFile), try Files.read(successorFile) == successor { return false }

@@ -50,8 +50,8 @@ struct ProcessReplacement {
     return value
   }
 
-  /// Rewrites the table, replaces the processes that have outdated server lists, and returns their
-  /// names.
+  /// Rewrites the process table, replaces the processes that have outdated server addresses, and
+  /// returns their names.
   func updateServerLists() async throws -> [String] {
     let lock = try await acquireLock()
     let files = DerivedClusterFiles(directory: directory)
@@ -121,7 +121,7 @@ struct ProcessReplacement {
 }
 
 extension ClusterPlan {
-  /// Whether the row is an API server that can be replaced without closing its sockets.
+  /// Whether the process is an API server that can be replaced without closing its sockets.
   func isAPIServer(_ row: ProcessTable.Row) -> Bool {
     !row.isPod && apiServers.contains { $0.name == row.name }
   }

@@ -46,7 +46,7 @@ struct RunningCommand {
       == Self.splitServerLists(row.command.dropFirst()).servers
   }
 
-  /// Whether a row has the same flags, apart from the server lists.
+  /// Whether the process has the desired flags, apart from the lists of server addresses.
   func hasSameFlags(of row: ProcessTable.Row) -> Bool {
     Self.splitServerLists(arguments).others == Self.splitServerLists(row.command.dropFirst()).others
   }

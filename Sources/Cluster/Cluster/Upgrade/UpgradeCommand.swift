@@ -13,26 +13,24 @@ extension Command {
     "plan", summary: "List the components that 'upgrade apply' would restart, in order."
   ) {
     .forClusterCommand("keelson upgrade plan")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
-      let changes = try upgrade.outdatedProcesses()
-      let rows = changes.map {
-        $0.runsOtherProgram
-          ? [$0.name, KeelsonExecutable($0.running.program).build.version, "another program"]
-          : [$0.name, ProductVersion.text, "other flags"]
-      }
-      if !rows.isEmpty {
-        printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
-      }
-      try await upgrade.requireUpgradable(changes)
-      printOutput(
-        rows.isEmpty
-          ? upToDate
-          : "Run 'keelson upgrade apply' to replace these processes with version "
-            + "\(ProductVersion.text).")
-      return 0
+  } runOnCluster: { _, plan, directory, loop in
+    let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
+    let changes = try upgrade.outdatedProcesses()
+    let rows = changes.map {
+      $0.runsOtherProgram
+        ? [$0.name, KeelsonExecutable($0.running.program).build.version, "another program"]
+        : [$0.name, ProductVersion.text, "other flags"]
     }
+    if !rows.isEmpty {
+      printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
+    }
+    try await upgrade.requireUpgradable(changes)
+    printOutput(
+      rows.isEmpty
+        ? upToDate
+        : "Run 'keelson upgrade apply' to replace these processes with version "
+          + "\(ProductVersion.text).")
+    return 0
   }
 
   private static let upgradeApply = Command(
@@ -44,18 +42,16 @@ extension Command {
       help: "upgrade even if a store member is down or the version skew is unsupported")
     flags.declare("skip-backup", .boolean, help: "do not take a backup before the upgrade")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let upgrade = HostUpgrade(
-        plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
-        skipsBackup: values.boolean("skip-backup"))
-      let count = try await upgrade.apply()
-      printOutput(
-        count == 0
-          ? upToDate : "\nReplaced \(count) processes in \(formatSeconds(upgrade.steps.elapsed)) s."
-      )
-      return 0
-    }
+  } runOnCluster: { values, plan, directory, loop in
+    let upgrade = HostUpgrade(
+      plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
+      skipsBackup: values.boolean("skip-backup"))
+    let count = try await upgrade.apply()
+    printOutput(
+      count == 0
+        ? upToDate : "\nReplaced \(count) processes in \(formatSeconds(upgrade.steps.elapsed)) s."
+    )
+    return 0
   }
 
   private static let upgradeRollback = Command(
@@ -64,19 +60,17 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson upgrade rollback")
     flags.declare("force", .boolean, help: "roll back even if a store member is down")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let upgrade = HostUpgrade(
-        plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"))
-      printOutput(
-        try await upgrade.rollBack()
-          ? "\nThe cluster supervisor was not rolled back. "
-            + "Reinstall the previous version before you run 'keelson up' again."
-          : "\nThe store members were not rolled back, because the previous version cannot "
-            + "read their data format. Keep this version installed; "
-            + "after keelson down and keelson up, all processes run it again.")
-      return 0
-    }
+  } runOnCluster: { values, plan, directory, loop in
+    let upgrade = HostUpgrade(
+      plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"))
+    printOutput(
+      try await upgrade.rollBack()
+        ? "\nThe cluster supervisor was not rolled back. "
+          + "Reinstall the previous version before you run 'keelson up' again."
+        : "\nThe store members were not rolled back, because the previous version cannot "
+          + "read their data format. Keep this version installed; "
+          + "after keelson down and keelson up, all processes run it again.")
+    return 0
   }
 
   private static let upToDate = "All processes on this host are up to date."

@@ -60,10 +60,7 @@ public struct BackupEncoder {
   }
 
   /// Returns the bytes that were produced since the previous call.
-  public mutating func takeOutput() -> [Bytes] {
-    defer { output = [] }
-    return output
-  }
+  public mutating func takeOutput() -> [Bytes] { exchange(&output, with: []) }
 
   private mutating func endPart() {
     guard let (path, part) = entry else { return }

@@ -9,7 +9,7 @@ public protocol BackupCipher {
 /// The parameters that turn a passphrase into the key of one archive, with PBKDF2-HMAC-SHA256.
 public struct BackupKeyParameters: Hashable, Sendable {
   public static let saltBytes = 32
-  /// Limits the CPU time that a corrupt header can cost.
+  /// The limit on PBKDF2 iterations, which bounds the CPU time that a corrupt header can cost.
   static let iterationsMax: UInt32 = 1 << 24
 
   public let salt: Bytes
@@ -59,13 +59,11 @@ struct BackupEncryption {
   }
 
   mutating func seal(_ chunk: Bytes) -> Bytes {
-    let context = nextContext()
-    return cipher.seal(chunk, context: context)
+    cipher.seal(chunk, context: nextContext())
   }
 
   mutating func open(_ message: Bytes) -> Bytes? {
-    let context = nextContext()
-    return cipher.open(message, context: context)
+    cipher.open(message, context: nextContext())
   }
 
   private mutating func nextContext() -> Bytes {

@@ -67,7 +67,7 @@ public enum BackupFormat {
   }
 }
 
-/// An incremental SHA-256 hash. The caller provides it, because a pure target cannot use OpenSSL.
+/// An incremental SHA-256 hash. The caller provides it, because this module cannot use OpenSSL.
 public protocol BackupHasher: AnyObject {
   func update(_ bytes: Bytes)
   func finish() -> Bytes

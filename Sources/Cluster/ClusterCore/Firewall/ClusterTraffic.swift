@@ -98,7 +98,7 @@ public struct ClusterTraffic: Sendable {
     }
     rules.append(
       base.modifiedCopy(nil) { ($0.source, $0.connection) = (network.pods, .established) })
-    for range in [network.pods] + network.local.filter({ !network.pods.contains($0) }) {
+    for range in network.senders {
       rules.append(
         base.modifiedCopy(nil) { ($0.destination, $0.connection) = (range, .established) })
       rules.append(

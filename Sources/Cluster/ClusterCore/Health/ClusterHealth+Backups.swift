@@ -2,7 +2,7 @@ import Base
 
 /// The health checks of backups and restores.
 extension ClusterHealth {
-  /// The records of the current hosts whose schedule is on.
+  /// The backup status of each current host whose scheduled backups are on.
   var scheduledBackups: [BackupRecord] {
     let names = Set(snapshot.hosts.map(\.name))
     return (snapshot.backups ?? []).filter { $0.interval != nil && names.contains($0.host) }
@@ -16,12 +16,10 @@ extension ClusterHealth {
   func ageInSeconds(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
 
   var backupFindings: [HealthFinding] {
-    Array(
-      [
-        duplicateCluster, failedBackups, incompleteBackup, omittedData, unencryptedBackups,
-        pausedBackups, failedRehearsals,
-      ]
-      .joined())
+    [
+      duplicateCluster, failedBackups, incompleteBackup, omittedData, unencryptedBackups,
+      pausedBackups, failedRehearsals,
+    ].flatMap(\.self)
   }
 
   private var unencryptedBackups: [HealthFinding] {

@@ -21,9 +21,8 @@ extension ClusterHealth {
       case _ where finding.subject == subject: return true
       case "node":
         return isFindingOnNode(name, finding)
-          && (affectsTraffic || finding.id.rank <= HealthFinding.ID.clockSkew.rank)
-          || isFindingOnNode(name, finding)
-            && [.ingressDown, .proxyDown, .dnsDown].contains(finding.id)
+          && (affectsTraffic || finding.id.rank <= HealthFinding.ID.clockSkew.rank
+            || [.ingressDown, .proxyDown, .dnsDown].contains(finding.id))
       case "pod": return affectsTraffic && isFindingOnNode(node, finding)
       case "service": return affectsTraffic
       case "ingress", "gateway", "httproute", "grpcroute":

@@ -7,7 +7,7 @@ extension ClusterHealth {
     let component: String
     let problem: OperationalProblem
 
-    /// Reports with the same identity are one finding.
+    /// The key by which duplicate reports are merged into one finding.
     var identity: [String] {
       guard problem.subject.isEmpty else { return [problem.kind.rawValue, problem.subject] }
       return [

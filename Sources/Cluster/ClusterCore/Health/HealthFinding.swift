@@ -24,7 +24,7 @@ public struct HealthFinding: Hashable, Sendable {
     var rank: Int { self == .critical ? 0 : self == .warning ? 1 : 2 }
   }
 
-  /// The stable identifiers that scripts and alerts match. A cause precedes its consequences.
+  /// The stable identifiers that scripts and alerts match. Causes are listed before their effects.
   public enum ID: String, CaseIterable, Sendable {
     case hostRemoved = "HostRemoved"
     case hostReplaced = "HostReplaced"
@@ -111,7 +111,7 @@ public struct HealthFinding: Hashable, Sendable {
 }
 
 extension String {
-  /// The string without control characters. Text from other hosts is printed on a terminal.
+  /// The string without control characters, so that another host's text is safe for a terminal.
   var printable: String {
     let scalars = unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
     return String(String.UnicodeScalarView(scalars))

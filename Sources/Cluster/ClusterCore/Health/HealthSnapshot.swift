@@ -2,11 +2,11 @@ public import Base
 
 /// The state of a cluster as observed from one host. `ClusterHealth` evaluates it.
 public struct HealthSnapshot: Sendable {
-  /// The local host comes first.
+  /// The cluster's hosts, with the local host first.
   public var hosts: [ObservedHost]
   /// The members that the local host queried.
   public var members: [MemberHealth] = []
-  /// Nil if the records could not be read.
+  /// The backup status of each host, or nil if it could not be read.
   public var backups: [BackupRecord]?
   /// Nil if the cluster has no API virtual IP, or if it was not checked.
   public var apiAddress: APIAddress?

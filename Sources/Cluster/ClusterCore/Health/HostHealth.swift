@@ -19,7 +19,7 @@ public struct HostHealth: Hashable, Sendable {
   public var registration = Registration.registered
   /// A host of a second running cluster with the same keys, which a restore has created.
   public var otherCluster: IPv4Address?
-  /// The value of `RestoreConflict.replacedBy`. Such a host is stopped, so it is not in the JSON.
+  /// The restored host that replaced this one. A replaced host is stopped, so the JSON omits this.
   public var replacedBy: IPv4Address?
   /// The number of keys that the API server cannot decode.
   public var unreadableKeys: Int64 = 0
@@ -98,7 +98,7 @@ public struct HostHealth: Hashable, Sendable {
 
     /// Whether the store and the other components may be unable to write.
     public var isFull: Bool { availableBytes < min(totalBytes / 100, 64 << 20) }
-    /// The limit is twice the default eviction threshold, so the warning precedes evictions.
+    /// Whether the free space is below twice the default eviction threshold.
     public var isAlmostFull: Bool { availableBytes < min(totalBytes / 10, 1 << 30) }
   }
 

@@ -54,7 +54,7 @@ public struct StoreHealth: Sendable {
     "\(UnitFormatter.formatBytes(member.sizeBytes)) of \(UnitFormatter.formatBytes(member.quotaBytes)) (\(quotaUsedPercent(member))%)"
   }
 
-  /// These findings need no quorum.
+  /// The findings for the store's active alarms, which are known even without a quorum.
   public var alarms: [HealthFinding] {
     var seen: Set<[String]> = []
     return members.flatMap(\.alarms).compactMap { name, id in

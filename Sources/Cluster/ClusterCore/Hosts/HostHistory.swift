@@ -31,8 +31,7 @@ public struct HostHistory: Hashable, Sendable {
 
   public var json: JSONValue {
     [
-      "seen": .array(seen.values.sorted { $0.uid < $1.uid }.map(\.json)),
-      "removed": .array(removed.sorted().map(JSONValue.string)),
+      "seen": seen.values.sorted { $0.uid < $1.uid }.json, "removed": removed.sorted().json,
       "revocations": .object(
         JSONObject(revocations.sorted { $0.key < $1.key }.map { .init(name: $0, value: $1.json) })),
     ]
@@ -45,7 +44,7 @@ public struct HostHistory: Hashable, Sendable {
     for uid in removed { seen[uid] = nil }
   }
 
-  /// Deletes the record of a removal. If the store still has it, the host agent adds it again.
+  /// Forgets that a host was removed. If the store has its tombstone, the host agent adds it again.
   public mutating func forgetRemoval(of uid: String) { removed.remove(uid) }
 
   /// Adds the store's revocations. Once no remaining server depends on the CNs that all servers

@@ -53,7 +53,7 @@ public struct HostRecords: Hashable, Sendable {
 
   // MARK: - Transactions
 
-  /// Returns the transaction that stores a host. It revokes an earlier host of the same name.
+  /// Returns the transaction that stores a host, and revokes an earlier host of the same name.
   public func writes(storing host: Host, at now: WallTime) -> [Write] {
     guard let old = hosts[host.name], old.uid != host.uid else { return [.putHost(host)] }
     return [

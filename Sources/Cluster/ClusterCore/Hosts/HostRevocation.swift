@@ -26,9 +26,8 @@ public struct HostRevocation: Hashable, Sendable {
 
   public var json: JSONValue {
     [
-      "name": .string(name), "roles": .string("\(roles)"),
-      "timeMilliseconds": .number(JSONNumber(time.milliseconds)),
-      "includesSharedNames": .bool(includesSharedNames),
+      "name": name.json, "roles": roles.json, "timeMilliseconds": time.milliseconds.json,
+      "includesSharedNames": includesSharedNames.json,
     ]
   }
 }

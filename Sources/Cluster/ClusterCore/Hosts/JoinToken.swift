@@ -68,7 +68,7 @@ public struct JoinTokenGrant: Hashable, Sendable {
     self.expiry = expiry
   }
 
-  /// The message does not reveal whether the token exists.
+  /// The error for an unknown or expired token. It does not reveal whether the token exists.
   public static let unknownTokenMessage =
     "the join token is unknown or has expired; "
     + "run 'keelson token create' on a control plane host"
@@ -95,10 +95,8 @@ public struct JoinTokenGrant: Hashable, Sendable {
 
   public var json: JSONValue {
     [
-      "digest": .string(digest), "roles": .string("\(roles)"),
-      "endMilliseconds": .number(JSONNumber(expiry.milliseconds)),
-      "replacedName": (replaced?.name).map(JSONValue.string) ?? .null,
-      "replacedUID": (replaced?.uid).map(JSONValue.string) ?? .null,
+      "digest": digest.json, "roles": roles.json, "endMilliseconds": expiry.milliseconds.json,
+      "replacedName": (replaced?.name).json, "replacedUID": (replaced?.uid).json,
     ]
   }
 }

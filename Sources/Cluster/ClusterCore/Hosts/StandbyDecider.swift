@@ -9,7 +9,7 @@ public struct StandbyDecider: Sendable {
   private var state: (isWanted: Bool, since: Instant)?
 
   public enum Step: Equatable, Sendable {
-    /// Repeated for as long as the standby is needed.
+    /// Starts the add-on on this host. It is repeated for as long as the standby is needed.
     case start
     case stop
     /// Keeps the add-on running, because this host has become its owner.
@@ -22,7 +22,7 @@ public struct StandbyDecider: Sendable {
 
   public init() {}
 
-  /// `owner` is nil if the add-on is not enabled.
+  /// `owner` is the host on which the add-on is enabled, or nil if it is disabled.
   public mutating func nextStep(
     localHost: String, owner: String?, liveHosts: Set<String>, isRunning: Bool, at now: Instant
   ) -> Step? {

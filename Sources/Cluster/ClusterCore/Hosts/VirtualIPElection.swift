@@ -56,8 +56,8 @@ public struct VirtualIPElection: Sendable {
     (lastClaim, lastReadyClaim, lastTick) = (now, now, now)
   }
 
-  /// If both hosts hold the address, the ready one keeps it, or else the one with the lower
-  /// address.
+  /// Handles another host's claim. If both hosts hold the virtual IP, the ready one keeps it, or
+  /// else the one with the lower address.
   public mutating func receive(_ claim: Claim, now: Instant) {
     guard claim.holder != localAddress else { return }
     lastClaim = now

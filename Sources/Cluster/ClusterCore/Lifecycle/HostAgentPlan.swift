@@ -2,17 +2,17 @@
 public struct HostAgentPlan: Hashable, Sendable {
   private let registration: RegistrationPlan
   private let records: HostRecords
-  /// Whether the store's CAs differ from those that this watch has saved.
+  /// Whether the store's CAs differ from those that the host agent has saved since it connected.
   public var hasNewCAs = true
   /// Whether this host's CAs have a later generation than the store's.
   public var hasNewerLocalCAs = false
-  /// The server list that this watch has saved.
+  /// The server list that the host agent has saved since it connected to the store.
   public var savedServers: HostList?
 
   public enum Step: Hashable, Sendable {
     /// Saves the history, and the deny lists that follow from it.
     case saveHistory(HostHistory)
-    /// Registers this host. The resulting change to the store triggers the next plan.
+    /// Registers this host. The resulting watch event makes the host agent plan again.
     case register(RegistrationPlan.Step)
     case saveCAs
     /// Stores this host's CAs if they are still later than the store's.
@@ -20,11 +20,12 @@ public struct HostAgentPlan: Hashable, Sendable {
     case saveServers(HostList)
     /// Passes the records to the jobs that apply the settings and rotate the CAs.
     case publishRecords
-    /// Commits the writes unless the records have changed. The commit triggers the next plan.
+    /// Removes a host again after a restore, unless the store has changed. The resulting watch
+    /// event makes the host agent plan again.
     case repeatRemoval([HostRecords.Write])
   }
 
-  /// `servers` and `history` are the host's files.
+  /// `servers` and `history` come from the host's files, and `records` from the store.
   public init(host: Host, servers: HostList, history: HostHistory, records: HostRecords) {
     var history = history
     history.record(records)

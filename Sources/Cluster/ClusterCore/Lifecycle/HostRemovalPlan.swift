@@ -4,24 +4,23 @@ import Base
 public enum HostRemovalPlan {
   public enum StoreStep: Hashable, Sendable {
     case removeMember
-    /// Commits `HostRecords.writes(removing:_:keepsNode:)`.
+    /// Deletes the host's keys and its Node, and writes its tombstone.
     case deleteRecords
   }
 
-  /// One effect of `keelson reset`.
+  /// One action of `keelson reset`.
   public enum ResetStep: Hashable, Sendable {
     /// Stops everything except the member, whose vote the removal may need.
     case stopComponents
-    /// Applies `storeSteps` with this host's own credentials.
+    /// Removes the host from the store with its own credentials.
     case remove(Host)
-    /// Requests that a control plane host apply `storeSteps`.
+    /// Requests that a control plane host remove the host from the store.
     case requestRemoval(Host)
     case stopStore
     case deleteFiles
   }
 
-  /// The record is deleted last, because only a listed host can be removed again after an
-  /// interruption.
+  /// The host's record is deleted last, so that an interrupted removal can be repeated.
   public static func storeSteps(bug: LifecycleBug? = nil) -> [StoreStep] {
     bug.is(.removalDeletesRecordFirst)
       ? [.deleteRecords, .removeMember] : [.removeMember, .deleteRecords]
@@ -47,7 +46,7 @@ public enum HostRemovalPlan {
     list.contains(localHost) ? try requireRemovableHost(localHost.name, in: list) : nil
   }
 
-  /// `record` is nil if the cluster is not notified of the reset.
+  /// `record` is the host to remove from the store, or nil if the cluster is not notified.
   public static func resetSteps(of localHost: Host?, record: Host?) -> [ResetStep] {
     let removal: ResetStep? = record.map {
       localHost?.roles.isServer == true ? .remove($0) : .requestRemoval($0)
@@ -69,9 +68,7 @@ public enum HostRemovalPlan {
   /// Returns a warning if the host has local volumes, which are given by name.
   public static func volumesWarning(removing host: Host, volumes: [String]) -> String? {
     guard !volumes.isEmpty else { return nil }
-    let more = volumes.count > 5 ? " and \(volumes.count - 5) more" : ""
-    return "Warning: the data of these PersistentVolumes is on \(host.name): "
-      + volumes.prefix(5).joined(separator: ", ") + more
+    return "Warning: the data of these PersistentVolumes is on \(host.name): " + volumes.abbreviated
       + ". Pods that use them stay pending until a host of that name joins with the data. If the "
       + "data is lost, restore their claims with 'keelson restore --claim', or delete them "
       + "('kubectl get pv' lists them)."

@@ -8,7 +8,7 @@ public struct RegistrationPlan: Hashable, Sendable {
   public let history: HostHistory
 
   public enum Step: Hashable, Sendable {
-    /// Stores the result of `HostHistory.record(registering:in:)`.
+    /// Stores the result of `HostHistory.hostRecord(registering:in:)`.
     case register(Host)
     /// Renews the certificates of a node, which makes the control plane host register it. That
     /// host's history may be more complete, so `conflict` applies only if the request fails.
@@ -29,7 +29,7 @@ public struct RegistrationPlan: Hashable, Sendable {
     (self.host, self.list, self.history) = (host, list, history)
   }
 
-  /// The step for a host that the store does not list, or that was removed.
+  /// The action for a host that the store does not list or that was removed, and otherwise nil.
   public var registration: Step? {
     // The list is empty until the first host has finished `init`.
     guard !list.hosts.isEmpty, history.registration(of: host, in: list) != .registered else {
@@ -45,8 +45,7 @@ public struct RegistrationPlan: Hashable, Sendable {
     }
   }
 
-  /// The step for the host agent. It does not touch a record that a running command may be
-  /// changing.
+  /// The host agent's next action. It leaves a record that a running command may be changing.
   public var stepWhileRunning: Step? {
     if let registration { return registration }
     if let mismatch { return mismatch == .recordOutdated ? update : nil }
@@ -63,7 +62,7 @@ public struct RegistrationPlan: Hashable, Sendable {
     return update
   }
 
-  /// Returns the record that makes the other hosts use a host's servers.
+  /// Returns the host marked as serving, so that other hosts use its store member and API server.
   public static func announcedRecord(of host: Host, in list: HostList) throws(LifecycleError)
     -> Host
   {

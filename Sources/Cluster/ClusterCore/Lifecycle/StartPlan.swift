@@ -9,7 +9,7 @@ public struct StartPlan: Hashable, Sendable {
   public var servers = HostList()
   /// Whether this host's history lists it as removed.
   public var isRemoved = false
-  /// The value of `RestoreConflict.replacedBy`.
+  /// The address of the restored host that replaced this one, if any.
   public var replacedBy: IPv4Address?
   /// Whether this host was restored, and has `ReplacedServers` to notify.
   public var hasReplacedServers = false
@@ -29,12 +29,12 @@ public struct StartPlan: Hashable, Sendable {
     /// Writes the process table, and stops the processes whose flags have changed.
     case updateProcesses
     case updateFirewall
-    /// Applies `RegistrationPlan` and `MemberPlan.requireListed`, if the store responds.
+    /// Checks that the store lists this host and its member, if the store responds.
     case checkRegistration
     /// Fails if a working API server on another host has the API virtual IP, and its store does not
     /// list this host's member. Such a server belongs to a restored copy of the cluster.
     case checkAPIAddress
-    /// Applies `MemberPlan.additionSteps`.
+    /// Adds this host's member to the store; see `MemberPlan.additionSteps`.
     case addMember
     case startSupervisor
     case restartComponents
@@ -42,7 +42,7 @@ public struct StartPlan: Hashable, Sendable {
     /// Stores this host's CAs, unless the store has CAs.
     case uploadCAs
     case labelNode
-    /// Stores `RegistrationPlan.announcedRecord`, so that other hosts use this host's servers.
+    /// Marks this host as serving in the store, so that other hosts use its member and API server.
     case announce
     /// Saves the store's server list. The host counts as announced only after this step.
     case saveServers

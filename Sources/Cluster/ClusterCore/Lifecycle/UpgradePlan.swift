@@ -3,7 +3,7 @@ import Base
 /// The steps that replace a host's processes while the cluster serves requests. They are derived
 /// from the running processes, so the next upgrade completes an interrupted one.
 public struct UpgradePlan: Hashable, Sendable {
-  /// In the order of the process table.
+  /// The host's processes, in the order of the process table.
   public var components: [Component] = []
   public var isSupervised = true
   public var isSupervisorOutdated = false

@@ -41,7 +41,7 @@ public struct NetworkChecks: Sendable {
 
   public var interval: Duration { failures.isEmpty ? .seconds(10) : .seconds(3) }
 
-  /// A node stays selected while its checks fail.
+  /// Selects the other nodes for the next round. A node stays selected while its checks fail.
   public mutating func peersToTest(among others: [String]) -> [String] {
     let sorted = others.sorted()
     let ring = sorted.filter { $0 > node } + sorted.filter { $0 < node }

@@ -1,7 +1,7 @@
 public import JSON
 
-/// A struct that is stored as a JSON object. One table of members defines how it is read and
-/// written. Unknown members are ignored, so that different releases can read each other's records.
+/// A struct that is stored as a JSON object. `jsonMembers` defines how it is read and written.
+/// Unknown members are ignored, so that different releases can read each other's data.
 public protocol JSONRecord: JSONRepresentable {
   typealias Members = [JSONRecordMember<Self>]
 

@@ -44,7 +44,7 @@ public struct LivenessCheck: Sendable {
   }
 
   public static let period = Duration.seconds(10)
-  /// The same as in kubeadm's liveness probes.
+  /// The number of failed samples before a restart, as in kubeadm's liveness probes.
   private static let failureThreshold = 8
   /// The failure threshold until the first response. It is higher because a new store member may
   /// wait for its peers.
@@ -54,7 +54,7 @@ public struct LivenessCheck: Sendable {
   /// large log.
   private static let startupCPUTimeMax = Duration.seconds(3600)
 
-  /// The caller must send a probe if the sample's probe is idle.
+  /// Returns a failure if the process is hung. The caller must send a probe after an idle sample.
   mutating func record(_ sample: ProcessSample) -> Failure? {
     switch sample.probe {
     case .idle:

@@ -6,13 +6,13 @@ public import Base
 ///                                  |                     |
 ///                                  +--failed--> waiting  +--hung--> kill, then exited
 public struct ProcessSupervision: Core, Sendable {
-  /// In the order in which the processes start.
+  /// The supervised processes, in start order.
   private var processes: [SupervisedProcess] = []
   private var probeDue: Instant?
 
   public enum Event: CoreEvent, Sendable {
     case tick
-    /// A process joins the table. It has a PID if an earlier supervisor left it running.
+    /// A process is now supervised. It has a PID if an earlier supervisor left it running.
     case added(String, pid: Int32?)
     /// The process is no longer restarted or probed.
     case removed(String)
@@ -38,7 +38,7 @@ public struct ProcessSupervision: Core, Sendable {
   private struct SupervisedProcess: Sendable {
     let name: String
     var state: State
-    /// The number of consecutive short runs and failed starts.
+    /// The number of consecutive early exits and failed starts.
     var failures = 0
   }
 
@@ -49,7 +49,7 @@ public struct ProcessSupervision: Core, Sendable {
   }
 
   private static let backoffBase = Duration.milliseconds(250)
-  /// The longest backoff. A run of this length also resets the backoff.
+  /// The longest backoff. A process that runs for this long also resets its backoff.
   private static let backoffMax = Duration.seconds(30)
 
   public init() {}

@@ -38,7 +38,7 @@ public struct Command: Sendable {
     self.run = { run(flags(), $0) }
   }
 
-  /// `arrange` may reorder the arguments first.
+  /// Creates a command with subcommands. `arrange` may reorder the arguments first.
   public init(
     _ table: CommandTable, name: String,
     arrange: @escaping @Sendable ([String]) -> [String] = { $0 }

@@ -15,4 +15,15 @@ public struct CommandError: Error, CustomStringConvertible {
   }
 
   public var description: String { advice.isEmpty ? message : "\(message); \(advice)" }
+
+  /// Runs `body`, and converts its error to one with the message "`context`: error".
+  public static func withContext<Value: ~Copyable>(
+    _ context: @autoclosure () -> String, advice: String = "", _ body: () throws -> Value
+  ) throws -> Value {
+    do { return try body() } catch { throw Self("\(context()): \(error)", advice: advice) }
+  }
+}
+
+extension Error {
+  public var messageWithoutAdvice: String { (self as? CommandError)?.message ?? "\(self)" }
 }

@@ -19,17 +19,13 @@ public func runCommand(
   }
   do throws(FlagError) {
     let values = try flags.parse(arguments, environment: environment)
-    if flags.operands.isEmpty, let first = values.operands.first {
-      printError("unexpected argument \"\(first)\"")
-      printError("Run '\(flags.command) --help' for usage.")
-      return 2
-    }
-    return body(values)
+    guard flags.operands.isEmpty, let first = values.operands.first else { return body(values) }
+    printError("unexpected argument \"\(first)\"")
   } catch {
     printError("\(error)")
-    printError("Run '\(flags.command) --help' for usage.")
-    return 2
   }
+  printError("Run '\(flags.command) --help' for usage.")
+  return 2
 }
 
 /// Runs an async command on a new event loop. Prints its error, if any, with advice.
@@ -55,5 +51,29 @@ public func runOnEventLoop(_ body: sending @escaping (EventLoop) async throws ->
   } catch {
     printError("Error: \(error)")
     return 1
+  }
+}
+
+extension Command {
+  /// Creates a command that receives its flag values from the arguments and the environment.
+  public init(
+    _ name: String, aliases: [String] = [], summary: String, operands: Operands = .none,
+    flags: @escaping @Sendable () -> FlagSet,
+    runWithValues body: @escaping @Sendable (FlagValues) -> Int32
+  ) {
+    self.init(
+      name, aliases: aliases, summary: summary, operands: operands, flags: flags,
+      run: { runCommand($0, $1, environment: environmentVariables(), body) })
+  }
+
+  /// Creates a command that receives its flag values, and runs on a new event loop.
+  public init(
+    _ name: String, aliases: [String] = [], summary: String, operands: Operands = .none,
+    flags: @escaping @Sendable () -> FlagSet,
+    runAsync body: @escaping @Sendable (FlagValues, EventLoop) async throws -> Int32
+  ) {
+    self.init(
+      name, aliases: aliases, summary: summary, operands: operands, flags: flags,
+      runWithValues: { values in runOnEventLoop { try await body(values, $0) } })
   }
 }

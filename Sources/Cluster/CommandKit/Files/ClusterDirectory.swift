@@ -39,8 +39,7 @@ public struct ClusterDirectory: Hashable, Sendable {
 
   public var clusterFile: String { path + "/cluster.json" }
   public var serversFile: String { path + "/servers.json" }
-  /// Marks a directory in which `reset` retained data. `reset --purge` deletes data only in such a
-  /// directory.
+  /// A file that exists if `keelson reset` retained data. Only then may `reset --purge` delete it.
   public var resetMarker: String { path + "/kept-by-reset" }
   public var previous: String { path + "/previous" }
   public var sharedCAsFile: String { pki + "/authorities.json" }
@@ -63,7 +62,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var pkiLock: String { run + "/pki.lock" }
   /// The file that identifies the host agent's process once it has read the host list.
   public var hostAgentSession: String { run + "/keeper.session" }
-  /// Exists once the store of a single-host cluster has had data.
+  /// A file that exists once the store of a single-host cluster has had data.
   public var storeMarker: String { run + "/store-created" }
   public var reserveFile: String { run + "/reserved-space" }
   public var joinSecret: String { run + "/join.secret" }
@@ -131,8 +130,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   /// Runs `body` under the lock for certificates and the other files that are derived from the
   /// plan.
   public func withFilesLocked<Value>(_ body: () throws -> Value) throws -> Value {
-    let lock = try Files.open(pkiLock, [.write, .create], mode: 0o600)
-    try lock.lock()
+    let lock = try Files.acquireLock(pkiLock)
     let value = try body()
     try lock.unlock()
     return value

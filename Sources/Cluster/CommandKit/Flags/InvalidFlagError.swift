@@ -10,6 +10,13 @@ public struct InvalidFlagError: Error, CustomStringConvertible {
   }
 
   public var description: String { message }
+
+  /// Runs `body`, and converts its error to one with the message "`context`: error".
+  public static func withContext<Value>(_ context: String, _ body: () throws -> Value)
+    throws(InvalidFlagError) -> Value
+  {
+    do { return try body() } catch { throw Self("\(context): \(error)") }
+  }
 }
 
 extension FlagValues {

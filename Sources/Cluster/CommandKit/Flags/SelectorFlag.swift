@@ -10,9 +10,7 @@ import StoreClient
 /// Parses a label selector. Returns nil for an empty string.
 public func parseLabelSelector(_ text: String) throws -> LabelSelector? {
   guard !text.isEmpty else { return nil }
-  do throws(LabelSelectorError) {
-    return try LabelSelector(parsing: text)
-  } catch {
+  do { return try LabelSelector(parsing: text) } catch {
     throw ObjectCommandError("error: --selector: \(error)")
   }
 }

@@ -32,7 +32,7 @@ extension FlagValues {
   public func storeConnection(role: String? = nil) throws(InvalidFlagError) -> (
     endpoints: [String], credentials: StoreCredentials, notice: String?
   ) {
-    let flagEndpoints = repeatedValues("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
+    let flagEndpoints = listValue("endpoints")
     let credentials = StoreCredentials(
       trustedCAs: givenText("cacert"), certificate: givenText("cert"), key: givenText("key"))
     guard flagEndpoints.isEmpty, credentials == StoreCredentials() else {

@@ -49,9 +49,7 @@ extension DirectObjectClient {
 
   /// Returns the names of the reconcilers that have at least one leader election candidate.
   private func electedReconcilers() async throws -> Set<String> {
-    let prefix = KeyCollection.candidates.prefix
-    let found = try await client.range(
-      RangeRequest(key: prefix, rangeEnd: Self.rangeEnd(ofPrefix: prefix)))
+    let found = try await client.range(RangeRequest(prefix: KeyCollection.candidates.prefix))
     return Set(
       found.kvs.compactMap {
         if case .candidate(let name, _)? = StoreKey($0.key) { name } else { nil }

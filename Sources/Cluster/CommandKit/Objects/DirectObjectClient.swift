@@ -50,8 +50,8 @@ public struct DirectObjectClient: Sendable {
     return view
   }
 
-  /// Like `view(of:below:)`, but also reads the params of the admission policies in the view; see
-  /// `context(for:)`.
+  /// Like `readView(of:below:)`, but also reads the params of the admission policies among those
+  /// objects; see `makePlanContext(for:)`.
   public func readViewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws
     -> ClusterView
   {
@@ -64,7 +64,7 @@ public struct DirectObjectClient: Sendable {
     }
   }
 
-  /// Returns the context for a write against a view that `readViewWithParams` has read.
+  /// Returns the context for a write that is based on the result of `readViewWithParams`.
   public static func makePlanContext(for view: ClusterView) -> PlanContext {
     var context = makePlanContext()
     context.admission.cachedKinds = view.paramKinds
@@ -116,10 +116,12 @@ public struct DirectObjectClient: Sendable {
   public func list(
     _ kind: Kind, in namespace: String?, skipsUnreadable: Bool = false
   ) async throws -> (objects: [StoredObject], revision: Int64) {
-    let prefix =
-      namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
+    try await list(Self.keyPrefix(of: kind, in: namespace), skipsUnreadable: skipsUnreadable)
+  }
+
+  private static func keyPrefix(of kind: Kind, in namespace: String?) -> Bytes {
+    namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
       ?? KeyCollection.objects(kind).prefix
-    return try await list(prefix, skipsUnreadable: skipsUnreadable)
   }
 
   /// Returns the objects under a prefix at a revision, by default the current one.
@@ -142,9 +144,7 @@ public struct DirectObjectClient: Sendable {
 
   /// Watches for changes after the revision that `list` returned.
   public func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
-    let prefix =
-      namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
-      ?? KeyCollection.objects(kind).prefix
+    let prefix = Self.keyPrefix(of: kind, in: namespace)
     var request = WatchCreateRequest(
       key: prefix, rangeEnd: Self.rangeEnd(ofPrefix: prefix), startRevision: revision + 1,
       prevKv: true)
@@ -153,7 +153,7 @@ public struct DirectObjectClient: Sendable {
     return client.watch(request)
   }
 
-  /// Returns the Txn that an API server produces for a step, or nil if the step is outdated.
+  /// Returns the Txn that an API server admits for the writes, or nil if they are outdated.
   public func admittedTransaction(_ step: DelegatedStep) async throws -> ObjectTransaction? {
     guard let admission else {
       throw ObjectCommandError(
@@ -173,6 +173,13 @@ public struct DirectObjectClient: Sendable {
     var request = transaction.txnRequest(eventLease: 0)
     request.client = "keelson"
     return try await client.txn(request).succeeded
+  }
+
+  /// Validates and commits writes that are based on the objects in `view`. Returns false on a
+  /// conflict.
+  public func commit(_ step: Step, in view: ClusterView) async throws -> Bool {
+    var context = Self.makePlanContext()
+    return try await commit(registry.transaction(for: step, in: view, context: &context))
   }
 
   /// Deletes the key if it cannot be decoded. Returns whether it did.

@@ -67,10 +67,9 @@ public struct ManifestApplier {
     for _ in 0..<Self.attemptsMax {
       let view = try await access.readView(of: [key])
       guard view[key] == nil else { return }
-      var context = DirectObjectClient.makePlanContext()
-      let transaction = try access.registry.transaction(
-        for: ManifestApplyPlanner.createNamespaceStep(name), in: view, context: &context)
-      if try await access.commit(transaction) { return }
+      if try await access.commit(ManifestApplyPlanner.createNamespaceStep(name), in: view) {
+        return
+      }
     }
   }
 

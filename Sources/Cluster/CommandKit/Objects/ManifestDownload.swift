@@ -12,9 +12,7 @@ struct ManifestDownload {
 
   func download(of address: String) async throws -> Bytes {
     let url: URL
-    do throws(URLError) {
-      url = try URL(address)
-    } catch {
+    do { url = try URL(address) } catch {
       throw ObjectCommandError("error: \"\(address)\" is not a valid URL: \(error)")
     }
     let tls = try TLSContext(.client(trustedFile: nil, protocols: ["http/1.1"]))

@@ -51,7 +51,7 @@ public struct ManifestFiles {
       }
       texts.append((directory, try Kustomization(directory: directory).build()))
     }
-    for path in try values.repeatedValues("filename").flatMap(Self.splitPaths) {
+    for path in values.repeatedValues("filename").flatMap(Self.splitPaths) {
       if path == "-" {
         texts.append(("-", try Self.readStandardInput()))
       } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
@@ -108,7 +108,7 @@ public struct ManifestFiles {
   // MARK: - Paths
 
   /// Splits `a,b` into two paths, unless a file has exactly that name.
-  private static func splitPaths(_ text: String) throws -> [String] {
+  private static func splitPaths(_ text: String) -> [String] {
     guard text.contains(byte: ","), !Files.exists(text) else { return [text] }
     return text.split(byte: ",").map(String.init)
   }

@@ -12,17 +12,12 @@ extension Command {
     flags.declare("email", .text, help: "contact address of the ACME account")
     flags.declare("ca-file", .text, help: "CA certificates that verify the ACME server")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      func textIfNotEmpty(_ name: String) -> String? {
-        values.text(name).isEmpty ? nil : values.text(name)
-      }
-      return runAddOnProcess("acme", values) { client, _, logger in
-        try CertificateIssuer(
-          server: values.text("acme-server"), email: textIfNotEmpty("email"),
-          caFile: textIfNotEmpty("ca-file"), client: client, logger: logger
-        ).start()
-      }
+  } runWithValues: { values in
+    runAddOnProcess("acme", values) { client, _, logger in
+      try CertificateIssuer(
+        server: values.text("acme-server"), email: values.givenText("email"),
+        caFile: values.givenText("ca-file"), client: client, logger: logger
+      ).start()
     }
   }
 }

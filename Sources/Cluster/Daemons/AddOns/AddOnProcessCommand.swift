@@ -7,7 +7,7 @@ import Linux
 extension FlagSet {
   public mutating func declareAddOnProcessFlags() {
     declareAPIAccessFlags()
-    declare("log-level", .text, default: "info", help: "log level: debug, info, warn or error")
+    declareLogLevel()
   }
 }
 

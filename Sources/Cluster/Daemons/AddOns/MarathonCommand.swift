@@ -6,22 +6,19 @@ import Mesos
 
 extension Command {
   public static let marathon = Command("marathon-server", summary: "Serve the Marathon API.") {
-    var flags = FlagSet(
-      command: "keelson marathon-server")
+    var flags = FlagSet(command: "keelson marathon-server")
     flags.declareAddOnServerFlags()
     flags.declare(
       "image", .text,
       help: "container image for apps that do not specify one; also used to download the "
         + "files in an app's fetch field")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runAddOnProcess("marathon", values) { client, loop, logger in
-        let server = MarathonServer(
-          defaultImage: values.text("image"), client: client, loop: loop, logger: logger)
-        return try values.makeAddOnServer(
-          serving: server, client: client, loop: loop, logger: logger)
-      }
+  } runWithValues: { values in
+    runAddOnProcess("marathon", values) { client, loop, logger in
+      let server = MarathonServer(
+        defaultImage: values.text("image"), client: client, loop: loop, logger: logger)
+      return try values.makeAddOnServer(
+        serving: server, client: client, loop: loop, logger: logger)
     }
   }
 }

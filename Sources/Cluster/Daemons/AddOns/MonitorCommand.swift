@@ -10,10 +10,8 @@ extension Command {
     "monitor", summary: "Scrape and store metrics, and serve PromQL queries."
   ) {
     MonitorFlags.declared
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runDaemon("monitor") { try runMonitor(values) }
-    }
+  } runWithValues: { values in
+    runDaemon("monitor") { try runMonitor(values) }
   }
 }
 
@@ -25,8 +23,7 @@ private func runMonitor(_ values: FlagValues) throws {
   var isStopping = false
   let signals = try loop.handleTermination { isStopping = true }
   try Machine.raiseOpenFilesLimit()
-  let kubeconfig = values.text("kubeconfig")
-  let client = kubeconfig.isEmpty ? nil : try APIClient(kubeconfig: kubeconfig, loop: loop)
+  let client = try values.givenText("kubeconfig").map { try APIClient(kubeconfig: $0, loop: loop) }
   let monitor = try Monitor(settings, client: client, loop: loop, logger: logger)
   for address in monitor.addresses { logger.info("serving", ["address": address]) }
   loop.run { isStopping }

@@ -50,8 +50,7 @@ struct MonitorFlags {
       help: "maximum size of the stored samples; the oldest samples are deleted first")
     flags.declare(
       "max-series", .integer, default: "500000", help: "maximum number of time series in memory")
-    flags.declare(
-      "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
+    flags.declareLogLevel()
     return flags
   }
 
@@ -96,10 +95,8 @@ struct MonitorFlags {
     @Sendable () async throws -> Bytes
   )? {
     guard let directory = values.givenText("cluster-dir") else { return nil }
-    do {
-      return try StatusProgram(directory: directory, format: .prometheus).backgroundOutputProvider()
-    } catch {
-      throw InvalidFlagError("cannot create a worker thread: \(error)")
+    return try InvalidFlagError.withContext("cannot create a worker thread") {
+      try StatusProgram(directory: directory, format: .prometheus).backgroundOutputProvider()
     }
   }
 

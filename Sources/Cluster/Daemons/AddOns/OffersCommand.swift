@@ -12,14 +12,12 @@ extension Command {
     flags.declare(
       "image", .text, default: "busybox", help: "container image for tasks that do not specify one")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runAddOnProcess("offers", values) { client, loop, logger in
-        let server = OffersServer(
-          defaultImage: values.text("image"), client: client, logger: logger)
-        return try values.makeAddOnServer(
-          serving: server, client: client, loop: loop, logger: logger)
-      }
+  } runWithValues: { values in
+    runAddOnProcess("offers", values) { client, loop, logger in
+      let server = OffersServer(
+        defaultImage: values.text("image"), client: client, logger: logger)
+      return try values.makeAddOnServer(
+        serving: server, client: client, loop: loop, logger: logger)
     }
   }
 }

@@ -91,26 +91,21 @@ public struct APIAccessFlags {
       throw InvalidFlagError("--audit-policy-file and --audit-log-path must be set together")
     }
     guard let text = try readFile("audit-policy-file") else { return nil }
-    do throws(JSONFieldError) {
-      return try AuditPolicy(parsing: text)
-    } catch {
-      throw InvalidFlagError("--audit-policy-file: \(path): \(error)")
+    return try InvalidFlagError.withContext("--audit-policy-file: \(path)") {
+      try AuditPolicy(parsing: text)
     }
   }
 
   /// Creates the file and its directory, so that an unwritable path causes an error at startup.
   public func auditFile() throws(InvalidFlagError) -> AuditFile? {
-    let path = values.text("audit-log-path")
-    guard !path.isEmpty else { return nil }
+    guard let path = values.givenText("audit-log-path") else { return nil }
     var rotation = AuditRotation()
     let mebibytes = try boundedInteger("audit-log-maxsize")
     if mebibytes > 0 { rotation.bytesMax = UInt64(mebibytes) << 20 }
     rotation.backupsMax = try boundedInteger("audit-log-maxbackup")
     rotation.daysMax = Int64(try boundedInteger("audit-log-maxage"))
-    do throws(Errno) {
-      return try AuditFile(path: path, rotation)
-    } catch {
-      throw InvalidFlagError("--audit-log-path: \(path): \(error)")
+    return try InvalidFlagError.withContext("--audit-log-path: \(path)") {
+      try AuditFile(path: path, rotation)
     }
   }
 
@@ -182,10 +177,7 @@ public struct APIAccessFlags {
   }
 
   private func readFile(_ flag: String) throws(InvalidFlagError) -> Bytes? {
-    let path = values.text(flag)
-    guard !path.isEmpty else { return nil }
-    do throws(Errno) { return try Files.read(path) } catch {
-      throw InvalidFlagError("--\(flag): \(path): \(error)")
-    }
+    guard let path = values.givenText(flag) else { return nil }
+    return try InvalidFlagError.withContext("--\(flag): \(path)") { try Files.read(path) }
   }
 }

@@ -14,19 +14,17 @@ extension Command {
     "apiserver", summary: "Run the Kubernetes API server."
   ) {
     .ofAPIServer
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      guard let level = LogLevel(name: values.text("log-level")) else {
-        printError("--log-level: expected debug, info, warn or error")
-        return 2
-      }
-      do throws(InvalidFlagError) {
-        let configuration = try APIServerFlags(values).configuration()
-        return serve(configuration, values, Logger("apiserver", minimum: level))
-      } catch {
-        printError("apiserver: \(error.message)")
-        return 2
-      }
+  } runWithValues: { values in
+    guard let level = LogLevel(name: values.text("log-level")) else {
+      printError("--log-level: expected debug, info, warn or error")
+      return 2
+    }
+    do throws(InvalidFlagError) {
+      let configuration = try APIServerFlags(values).configuration()
+      return serve(configuration, values, Logger("apiserver", minimum: level))
+    } catch {
+      printError("apiserver: \(error.message)")
+      return 2
     }
   }
 }
@@ -50,8 +48,7 @@ extension FlagSet {
         + "certificates and the scheduler configuration (scheduler.yaml)")
     APIAccessFlags.declare(in: &flags)
     HistoryFlags.declare(in: &flags)
-    flags.declare(
-      "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
+    flags.declareLogLevel()
     return flags
   }
 
@@ -163,8 +160,8 @@ public struct APIServerFlags {
     guard !settings.issuer.isEmpty else {
       throw InvalidFlagError("--service-account-issuer: expected a URL")
     }
-    let audiences = values.repeatedValues("api-audiences").flatMap { $0.split(byte: ",") }
-    settings.audiences = audiences.isEmpty ? [settings.issuer] : audiences.map(String.init)
+    let audiences = values.listValue("api-audiences")
+    settings.audiences = audiences.isEmpty ? [settings.issuer] : audiences
     return settings
   }
 
@@ -172,7 +169,7 @@ public struct APIServerFlags {
     guard let credentials = try credentials("tls-cert-file", "tls-private-key-file") else {
       throw InvalidFlagError("--tls-cert-file and --tls-private-key-file are required")
     }
-    let clients = pathIfSet("client-ca-file")
+    let clients = values.givenText("client-ca-file")
     return try makeTLSContext(
       APIServerConfiguration.servingTLSSettings(credentials, clients: clients).restricted(
         by: values.tlsPolicy()))
@@ -180,7 +177,7 @@ public struct APIServerFlags {
 
   private func kubeletClientTLSContext() throws(InvalidFlagError) -> TLSContext? {
     let clientCredentials = try credentials("kubelet-client-certificate", "kubelet-client-key")
-    let caFile = pathIfSet("kubelet-certificate-authority")
+    let caFile = values.givenText("kubelet-certificate-authority")
     guard let clientCredentials else {
       if caFile == nil { return nil }
       throw InvalidFlagError(
@@ -197,20 +194,13 @@ public struct APIServerFlags {
 
   private func tokenKeys() throws(InvalidFlagError) -> TokenKeys? {
     let files = values.repeatedValues("service-account-key-file")
-    let signing = pathIfSet("service-account-signing-key-file")
+    let signing = values.givenText("service-account-signing-key-file")
     if files.isEmpty && signing == nil { return nil }
-    do throws(CryptoError) {
-      var signer: TokenSigner?
-      if let signing {
-        signer = try TokenSigner(try PrivateKey(pem: try read(signing), path: signing))
-      }
-      var keys: [PublicKey] = []
-      for file in files.isEmpty ? [signing].compactMap({ $0 }) : files {
-        keys.append(try PublicKey(pem: try read(file), path: file))
-      }
+    return try InvalidFlagError.withContext("cannot load the service account keys") {
+      let signer = try signing.map { try TokenSigner(PrivateKey(pem: read($0), path: $0)) }
+      let keyFiles = files.isEmpty ? [signing].compactMap(\.self) : files
+      let keys = try keyFiles.map { try PublicKey(pem: read($0), path: $0) }
       return TokenKeys(signer: signer, verifier: try TokenVerifier(keys))
-    } catch {
-      throw InvalidFlagError("cannot load the service account keys: \(error)")
     }
   }
 
@@ -225,7 +215,7 @@ public struct APIServerFlags {
   private func credentials(
     _ certificate: String, _ key: String
   ) throws(InvalidFlagError) -> TLSCredentials? {
-    switch (pathIfSet(certificate), pathIfSet(key)) {
+    switch (values.givenText(certificate), values.givenText(key)) {
     case (let certificate?, let key?):
       return TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     case (nil, nil): return nil
@@ -235,16 +225,9 @@ public struct APIServerFlags {
   }
 
   private func makeTLSContext(_ settings: TLSSettings) throws(InvalidFlagError) -> TLSContext {
-    do throws(CryptoError) {
-      return try TLSContext(settings)
-    } catch {
-      throw InvalidFlagError(error.description)
-    }
+    do { return try TLSContext(settings) } catch { throw InvalidFlagError(error.description) }
   }
 
-  private func pathIfSet(_ name: String) -> String? {
-    values.text(name).isEmpty ? nil : values.text(name)
-  }
 }
 
 private func serve(

@@ -21,7 +21,7 @@ struct ComponentCommand: Sendable {
   let isControllerManager: Bool
 
   func command(summary: String) -> Command {
-    Command(name, summary: summary, flags: { declaredFlags }, run: { run($0, $1) })
+    Command(name, summary: summary, flags: { declaredFlags }, runWithValues: { run($0) })
   }
 
   private var declaredFlags: FlagSet {
@@ -65,27 +65,19 @@ struct ComponentCommand: Sendable {
       "lease-file", .text,
       help: "file that stores the leader election lease ID, so that a process restarted after a "
         + "crash does not wait for its old lease to expire; use one file per instance")
-    flags.declare(
-      "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
+    flags.declareLogLevel()
     return flags
   }
 
-  private func run(_ flags: FlagSet, _ arguments: [String]) -> Int32 {
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
+  private func run(_ values: FlagValues) -> Int32 {
+    runDaemon(name) {
       let lease = values.duration("leader-elect-lease-duration")
       guard lease >= .seconds(2), lease <= .seconds(600) else {
-        printError("--leader-elect-lease-duration: must be between 2s and 10m")
-        return 2
+        throw InvalidFlagError("--leader-elect-lease-duration: must be between 2s and 10m")
       }
-      do throws(InvalidFlagError) {
-        let logger = Logger(name, minimum: try values.logLevel())
-        guard let selected = try reconcilers(values, logger) else { return 2 }
-        let address = try values.socketAddress("metrics-address")
-        return serve(values, selected, on: address, logger: logger)
-      } catch {
-        printError(error.message)
-        return 2
-      }
+      let logger = Logger(name, minimum: try values.logLevel())
+      let selected = try reconcilers(values, logger)
+      try serve(values, selected, on: values.socketAddress("metrics-address"), logger: logger)
     }
   }
 
@@ -130,10 +122,7 @@ struct ComponentCommand: Sendable {
     SigningFlags.declare(in: &flags)
   }
 
-  /// Returns nil after printing an error about a flag.
-  private func reconcilers(
-    _ values: FlagValues, _ logger: Logger
-  ) throws(InvalidFlagError) -> [any Reconciler]? {
+  private func reconcilers(_ values: FlagValues, _ logger: Logger) throws -> [any Reconciler] {
     guard isControllerManager else {
       var configuration = try values.schedulerConfiguration("config")
       for field in configuration.ignoredFields {
@@ -146,82 +135,62 @@ struct ComponentCommand: Sendable {
       }
       return ReconcilerTable.schedulerReconcilers(configuration)
     }
-    guard let servers = apiServers(values) else { return nil }
     let all = ReconcilerTable.controllerManagerReconcilers(
-      apiServers: servers, hasDNS: values.boolean("kube-dns-service"),
+      apiServers: try apiServers(values), hasDNS: values.boolean("kube-dns-service"),
       serviceRanges: try ServiceRangeFlags.ranges(values),
       autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values),
       balancers: try BalancerFlags.settings(values),
       signToken: try SigningFlags.tokenSigner(values))
-    return selectReconcilers(all, values)
+    return values.isGiven("only") ? try select(values.listValue("only"), from: all) : all
   }
 
-  /// Prints an error and returns nil if `--only` names an unknown controller.
-  private func selectReconcilers(
-    _ reconcilers: [any Reconciler], _ values: FlagValues
-  ) -> [any Reconciler]? {
-    guard values.isGiven("only") else { return reconcilers }
-    let requestedNames = values.repeatedValues("only").flatMap {
-      $0.split(byte: ",").map(String.init)
-    }
+  private func select(_ requestedNames: [String], from reconcilers: [any Reconciler]) throws
+    -> [any Reconciler]
+  {
     let names = reconcilers.map(\.name)
     for name in requestedNames where !names.contains(name) {
       let hint =
         SpellingSuggester.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
-      printError(
+      throw InvalidFlagError(
         "--only: unknown controller \"\(name)\"\(hint) Available: \(names.joined(separator: ", "))")
-      return nil
     }
     if requestedNames.isEmpty {
-      printError("--only: expected one or more controller names: \(names.joined(separator: ", "))")
-      return nil
+      throw InvalidFlagError(
+        "--only: expected one or more controller names: \(names.joined(separator: ", "))")
     }
     return reconcilers.filter { requestedNames.contains($0.name) }
   }
 
-  /// Prints an error and returns nil if a flag is invalid.
-  private func apiServers(_ values: FlagValues) -> APIServerInfo? {
+  private func apiServers(_ values: FlagValues) throws -> APIServerInfo {
     var info = APIServerInfo()
-    guard let root = readCertificates("root-ca-file", values),
-      let agents = readCertificates("kubelet-certificate-authority", values),
-      let clients = readCertificates("client-ca-file", values),
-      let proxies = readCertificates("requestheader-client-ca-file", values)
-    else { return nil }
+    let root = try readCertificates("root-ca-file", values)
+    let agents = try readCertificates("kubelet-certificate-authority", values)
     info.rootCertificates = root
     if !root.isEmpty, !agents.isEmpty, agents != root {
       info.rootCertificates += (root.utf8.last == UInt8(ascii: "\n") ? "" : "\n") + agents
     }
-    info.clientCertificates = clients
-    info.proxyCertificates = proxies
+    info.clientCertificates = try readCertificates("client-ca-file", values)
+    info.proxyCertificates = try readCertificates("requestheader-client-ca-file", values)
     info.proxyNames = values.listValue("requestheader-allowed-names")
-    for text in values.repeatedValues("api-servers").flatMap({ $0.split(byte: ",") }) {
-      guard let address = SocketAddress(flag: String(text)), address.port > 0 else {
-        printError("--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")
-        return nil
+    for text in values.listValue("api-servers") {
+      guard let address = SocketAddress(flag: text), address.port > 0 else {
+        throw InvalidFlagError(
+          "--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")
       }
       info.endpoints.append(.init(address: "\(address.host)", port: Int64(address.port)))
     }
     return info
   }
 
-  /// Returns "" if the flag is unset. Prints an error and returns nil if the file is unreadable
-  /// or has other content.
-  private func readCertificates(_ flag: String, _ values: FlagValues) -> String? {
+  /// Returns the PEM text of the file that a flag names, or "" if the flag is unset.
+  private func readCertificates(_ flag: String, _ values: FlagValues) throws -> String {
     guard values.isGiven(flag) else { return "" }
     let path = values.text(flag)
-    do throws(Errno) {
-      let pem = try Files.read(path)
-      do throws(CryptoError) {
-        _ = try Certificate(pem: pem)
-        return pem.text
-      } catch {
-        printError("--\(flag): \(path): no PEM certificate found")
-        return nil
-      }
-    } catch {
-      printError("--\(flag): \(path): \(error)")
-      return nil
+    let pem = try InvalidFlagError.withContext("--\(flag): \(path)") { try Files.read(path) }
+    guard (try? Certificate(pem: pem)) != nil else {
+      throw InvalidFlagError("--\(flag): \(path): no PEM certificate found")
     }
+    return pem.text
   }
 
   private func leaseFile(_ values: FlagValues, _ logger: Logger) throws(Errno) -> LeaseFile? {
@@ -237,47 +206,45 @@ struct ComponentCommand: Sendable {
 
   private func serve(
     _ values: FlagValues, _ selected: [any Reconciler], on address: SocketAddress, logger: Logger
-  ) -> Int32 {
-    runDaemon(name) {
-      Machine.retainFreedMemory(blockBytes: 1 << 20, freeBytes: 2 << 20)
-      let loop = try EventLoop()
-      try loop.respondToLivenessProbes()
-      let shutdown = GracefulShutdown(loop: loop) {
-        logger.info("shutting down; leaving leader election")
-      }
-      let signals = try loop.handleTermination { shutdown.begin() }
-      let client = try values.storeClient(loop: loop, role: name)
-      let host = values.text("host")
-      var configuration = ControlComponent.Configuration(
-        identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
-        reconcilers: selected, entropy: Machine.randomUInt64())
-      configuration.hasServiceAccounts = isControllerManager
-      configuration.hasAdmissionRules = true
-      configuration.isColdStandby = values.boolean("cold-standby")
-      configuration.leaseSeconds =
-        values.duration("leader-elect-lease-duration").milliseconds / 1000
-      let api = try values.apiAccess(servers: "master")
-      let process = ComponentProcess(
-        configuration, client: client, loop: loop, logger: logger,
-        leaseFile: try leaseFile(values, logger),
-        usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
-        delegation: api.map {
-          DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
-        }, runExternalCall: try ExternalCallRunner(loop: loop).run)
-      let port = try HealthServer.listening(
-        on: address, isDefault: !values.isGiven("metrics-address"), loop: loop, logger: logger,
-        metrics: { process.metricsPage }, notReadyReasons: { process.notReadyReasons })
-      logger.info(
-        "\(name) started",
-        [
-          "reconcilers": selected.map(\.name).joined(separator: ","), "metrics": port.address,
-          "store": client.endpoints.map(\.text).joined(separator: ","), "pid": Machine.processID,
-        ])
-      shutdown.stop = process.stop
-      process.start()
-      loop.run()
-      port.close()
-      signals.close()
+  ) throws {
+    Machine.retainFreedMemory(blockBytes: 1 << 20, freeBytes: 2 << 20)
+    let loop = try EventLoop()
+    try loop.respondToLivenessProbes()
+    let shutdown = GracefulShutdown(loop: loop) {
+      logger.info("shutting down; leaving leader election")
     }
+    let signals = try loop.handleTermination { shutdown.begin() }
+    let client = try values.storeClient(loop: loop, role: name)
+    let host = values.text("host")
+    var configuration = ControlComponent.Configuration(
+      identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
+      reconcilers: selected, entropy: Machine.randomUInt64())
+    configuration.hasServiceAccounts = isControllerManager
+    configuration.hasAdmissionRules = true
+    configuration.isColdStandby = values.boolean("cold-standby")
+    configuration.leaseSeconds =
+      values.duration("leader-elect-lease-duration").milliseconds / 1000
+    let api = try values.apiAccess(servers: "master")
+    let process = ComponentProcess(
+      configuration, client: client, loop: loop, logger: logger,
+      leaseFile: try leaseFile(values, logger),
+      usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
+      delegation: api.map {
+        DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
+      }, runExternalCall: try ExternalCallRunner(loop: loop).run)
+    let port = try HealthServer.listening(
+      on: address, isDefault: !values.isGiven("metrics-address"), loop: loop, logger: logger,
+      metrics: { process.metricsPage }, notReadyReasons: { process.notReadyReasons })
+    logger.info(
+      "\(name) started",
+      [
+        "reconcilers": selected.map(\.name).joined(separator: ","), "metrics": port.address,
+        "store": client.endpoints.map(\.text).joined(separator: ","), "pid": Machine.processID,
+      ])
+    shutdown.stop = process.stop
+    process.start()
+    loop.run()
+    port.close()
+    signals.close()
   }
 }

@@ -22,8 +22,7 @@ extension DashboardServer {
   ]
 
   init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
-    let path = values.text("cluster-dir")
-    let directory = path.isEmpty ? nil : try ClusterDirectory(path)
+    let directory = try values.givenText("cluster-dir").map(ClusterDirectory.init)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
     @Sendable func schedulerConfiguration() throws -> SchedulerConfiguration {

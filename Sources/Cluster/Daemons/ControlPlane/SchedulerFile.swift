@@ -11,10 +11,8 @@ extension FlagValues {
     -> SchedulerConfiguration
   {
     guard isGiven(flag) else { return SchedulerConfiguration() }
-    do {
-      return try SchedulerConfiguration(file: text(flag))
-    } catch {
-      throw InvalidFlagError("--\(flag): \(error.message)")
+    return try InvalidFlagError.withContext("--\(flag)") {
+      try SchedulerConfiguration(file: text(flag))
     }
   }
 }
@@ -22,12 +20,9 @@ extension FlagValues {
 extension SchedulerConfiguration {
   /// Reads a YAML or JSON file. An error names the file, the line and the field.
   public init(file path: String) throws(InvalidFlagError) {
-    let documents: [YAMLDocument]
-    do {
+    let documents = try InvalidFlagError.withContext(path) {
       let text = try YAMLEncoding.convertToUTF8(Files.read(path))
-      documents = try YAMLDocument.documents(in: text).filter { !$0.value.isNull }
-    } catch {
-      throw InvalidFlagError("\(path): \(error)")
+      return try YAMLDocument.documents(in: text).filter { !$0.value.isNull }
     }
     guard let document = documents.first, documents.count == 1 else {
       throw InvalidFlagError(

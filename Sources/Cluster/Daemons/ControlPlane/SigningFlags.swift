@@ -69,33 +69,30 @@ enum SigningFlags {
       throw InvalidFlagError("--\(certificate) and --\(key) must be set together")
     }
     guard !values.text(key).isEmpty else { return nil }
-    let loadCA = CertificateAuthority(
+    let authority = CertificateAuthority(
       certificate: try parseFile(certificate, values, Certificate.init(pem:)),
       key: try parseFile(key, values) { try PrivateKey(pem: $0) })
-    guard loadCA.canSign else {
+    guard authority.canSign else {
       throw InvalidFlagError(
         "--\(certificate): expected a CA certificate that matches the private key in --\(key)")
     }
     // The store treats a certificate's O as a role, so a user in the group `root` would get full
     // access.
     if !values.text("cert").isEmpty,
-      loadCA.hasSigned(try parseFile("cert", values, Certificate.init(pem:)))
+      authority.hasSigned(try parseFile("cert", values, Certificate.init(pem:)))
     {
       throw InvalidFlagError(
         "--\(certificate): this CA also signed the etcd client certificate (--cert), so any "
           + "certificate that it issues could grant access to the store (etcd); use a separate CA")
     }
-    return loadCA
+    return authority
   }
 
   private static func parseFile<Value>(
     _ flag: String, _ values: FlagValues, _ parse: (Bytes) throws -> Value
   ) throws(InvalidFlagError) -> Value {
-    do {
-      return try parse(Files.read(values.text(flag)))
-    } catch {
-      throw InvalidFlagError("--\(flag): \(values.text(flag)): \(error)")
-    }
+    let path = values.text(flag)
+    return try InvalidFlagError.withContext("--\(flag): \(path)") { try parse(Files.read(path)) }
   }
 }
 

@@ -10,10 +10,8 @@ extension Command {
     "agent", summary: "Run the node agent, which runs the pods of one node."
   ) {
     AgentFlags.declared
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      values.integer("hollow") > 0 ? runHollowAgents(values) : runAgent(values)
-    }
+  } runWithValues: { values in
+    values.integer("hollow") > 0 ? runHollowAgents(values) : runAgent(values)
   }
 }
 
@@ -46,16 +44,15 @@ private func runAgent(_ values: FlagValues) -> Int32 {
   }
 }
 
-/// Runs the hollow nodes `hollow-1` ... `hollow-<N>`, each with its own random seed.
+/// Runs the simulated nodes `hollow-1` ... `hollow-<N>`, each with its own random seed.
 private func runHollowAgents(_ values: FlagValues) -> Int32 {
-  let prefix = values.text("node-prefix")
-  guard NodeStoreKeys.isValidNodeName(prefix + "1") else {
-    printError(
-      "--node-prefix: expected a prefix such as hollow- (lowercase letters, digits, '-' and '.')")
-    return 2
-  }
-  var seeds = PRNG(seed: UInt64(bitPattern: values.integer("seed")))
-  return runDaemon("agent") {
+  runDaemon("agent") {
+    let prefix = values.text("node-prefix")
+    guard NodeStoreKeys.isValidNodeName(prefix + "1") else {
+      throw InvalidFlagError(
+        "--node-prefix: expected a prefix such as hollow- (lowercase letters, digits, '-' and '.')")
+    }
+    var seeds = PRNG(seed: UInt64(bitPattern: values.integer("seed")))
     let nodes = try (1...values.integer("hollow")).map { number in
       var node = HollowNode.Configuration(node: "\(prefix)\(number)", seed: seeds.next())
       node.address = AgentFlags(values: values).address

@@ -217,9 +217,9 @@ public struct AgentFlags {
     let cluster = try values.dualStackRanges("cluster-cidr", freeBitsMin: 2)
     let services = try values.dualStackRanges("service-cidr", freeBitsMin: 2)
     var network = NetworkSettings()
-    (network.podRange, network.clusterRange, network.serviceRange) = (
-      pods.v4, cluster.v4, services.v4
-    )
+    network.podRange = pods.v4
+    network.clusterRange = cluster.v4
+    network.serviceRange = services.v4
     if let pods = pods.v6, let cluster = cluster.v6, let services = services.v6 {
       network.ipv6 = IPFamilyNetwork(
         podRange: pods, clusterRange: cluster, serviceRange: services,
@@ -245,7 +245,7 @@ public struct AgentFlags {
       throw InvalidFlagError("--overlay: expected none, vxlan, ipip or wireguard")
     }
     network.overlay = overlay
-    network.enforcesPolicies = try values.enforcesPolicies()
+    network.enforcesPolicies = try values.isOn("policy")
     network.cniConfigurationDirectory = try resolvedPath("cni-conf-dir")
     network.cniProgramDirectories = try values.listValue("cni-bin-dir").map(absolutePath)
     network.clusterDNS = values.listValue("cluster-dns")
@@ -268,7 +268,6 @@ public struct AgentFlags {
 }
 
 extension FlagValues {
-  public func enforcesPolicies() throws(InvalidFlagError) -> Bool { try isOn("policy") }
 
   public func isOn(_ name: String) throws(InvalidFlagError) -> Bool {
     guard let isOn = ["on": true, "off": false][text(name)] else {

@@ -1,4 +1,5 @@
 import Base
+import ClusterCore
 import CommandKit
 import Cryptography
 import JSON
@@ -101,12 +102,8 @@ extension AgentFlags {
     for (field, flag) in Self.stringFields {
       object[field] = values.givenText(flag).map(JSONValue.string)
     }
-    for (field, flag) in Self.integerFields {
-      object[field] = .number(JSONNumber(values.integer(flag)))
-    }
-    for (field, flag) in Self.listFields {
-      object[field] = .array(values.listValue(flag).map(JSONValue.string))
-    }
+    for (field, flag) in Self.integerFields { object[field] = values.integer(flag).json }
+    for (field, flag) in Self.listFields { object[field] = values.listValue(flag).json }
     for (field, flag) in Self.evictionFields {
       object[field] = Self.keyValueObject(values.text(flag).split(byte: ",").map(String.init))
     }

@@ -23,10 +23,8 @@ extension AgentFlags {
         "--\(Self.providerConfig) and --\(Self.providerDirectory) must both be set to absolute "
           + "paths")
     }
-    do {
-      return try CredentialProviders(configuration: paths[0], binDirectory: paths[1])
-    } catch {
-      throw InvalidFlagError("--\(Self.providerConfig): \(error)")
+    return try InvalidFlagError.withContext("--\(Self.providerConfig)") {
+      try CredentialProviders(configuration: paths[0], binDirectory: paths[1])
     }
   }
 }

@@ -9,10 +9,8 @@ import Transport
 extension Command {
   public static let dns = Command("dns", summary: "Run the node's DNS server.") {
     DNSFlags.declared
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runDaemon("dns") { try runDNSServer(values) }
-    }
+  } runWithValues: { values in
+    runDaemon("dns") { try runDNSServer(values) }
   }
 }
 

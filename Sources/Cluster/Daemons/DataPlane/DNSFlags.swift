@@ -75,9 +75,8 @@ struct DNSFlags {
   func settings() throws(InvalidFlagError) -> DNSSettings {
     // An empty domain is replaced by the default. `keelson up` passes the agents' value, in which
     // empty means "no search list".
-    guard
-      let domain = DomainName(textIfNotEmpty("cluster-domain") ?? NetworkSettings().clusterDomain)
-    else {
+    let name = values.givenText("cluster-domain") ?? NetworkSettings().clusterDomain
+    guard let domain = DomainName(name) else {
       throw InvalidFlagError("--cluster-domain: expected a domain name, such as cluster.local")
     }
     let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
@@ -90,8 +89,8 @@ struct DNSFlags {
       guard stub.server != SocketAddress(settings.address) else { continue }
       settings.stubDomains[stub.domain, default: []].append(stub.server)
     }
-    settings.upstreamNetwork = textIfNotEmpty("upstream-netns")
-    settings.directory = textIfNotEmpty("data-dir")
+    settings.upstreamNetwork = values.givenText("upstream-netns")
+    settings.directory = values.givenText("data-dir")
     let links = values.repeatedValues("agent-dir").map(PodResolvConfLinks.init)
     settings.resolverDirectories = links.map(\.path)
     settings.namespace = { address in links.compactMap { $0.pod(at: address) }.first?.namespace }
@@ -102,7 +101,7 @@ struct DNSFlags {
   }
 
   private func listenAddress(in services: IPRange) throws(InvalidFlagError) -> IPEndpoint {
-    guard let text = textIfNotEmpty("listen") else {
+    guard let text = values.givenText("listen") else {
       return IPEndpoint(services.first.advanced(by: 10), port: 53)
     }
     // A socket on 0.0.0.0 could respond from a different address than the one that was queried.
@@ -120,7 +119,7 @@ struct DNSFlags {
     guard allowed.count == values.listValue("allow").count else {
       throw InvalidFlagError("--allow: expected CIDR ranges, such as 192.0.2.0/24")
     }
-    guard textIfNotEmpty("node-ip") != nil else { return allowed }
+    guard values.givenText("node-ip") != nil else { return allowed }
     guard let addresses = values.addresses("node-ip") else {
       throw InvalidFlagError("--node-ip: expected an IPv4 address, such as 192.0.2.10")
     }
@@ -129,7 +128,7 @@ struct DNSFlags {
 
   private func upstreams() throws(InvalidFlagError) -> DNSSettings.UpstreamSource {
     let forwarders = values.listValue("forward")
-    if forwarders.isEmpty, let path = textIfNotEmpty("resolv-conf") {
+    if forwarders.isEmpty, let path = values.givenText("resolv-conf") {
       return .resolvConf(path: path)
     }
     let servers = forwarders.compactMap(Self.parseServerAddress)
@@ -139,10 +138,6 @@ struct DNSFlags {
           + "[2001:db8::53]:5353")
     }
     return .fixed(servers)
-  }
-
-  private func textIfNotEmpty(_ name: String) -> String? {
-    values.text(name).isEmpty ? nil : values.text(name)
   }
 
   static func parseServerAddress(_ text: String) -> SocketAddress? {

@@ -61,9 +61,8 @@ struct EvictionFlags {
         "--eviction-soft: the threshold for \(signal.rawValue) has no grace period; "
           + "set one, such as --eviction-soft-grace-period \(signal.rawValue)=1m30s")
     }
-    let (grace, limit) = (
-      values.integer("eviction-max-pod-grace-period"), DisruptionSettings.graceSecondsLimit
-    )
+    let grace = values.integer("eviction-max-pod-grace-period")
+    let limit = DisruptionSettings.graceSecondsLimit
     settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
     settings.transitionPeriod = values.duration("eviction-pressure-transition-period")
     return settings

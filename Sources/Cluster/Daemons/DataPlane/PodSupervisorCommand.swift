@@ -13,14 +13,12 @@ extension Command {
     var flags = FlagSet(command: "keelson pod-supervisor")
     flags.declare("folder", .text, help: "path of the pod directory")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      guard !values.text("folder").isEmpty else {
-        printError("--folder is required; only the node agent should start this command")
-        return 2
-      }
-      return supervisePod(directory: PodDirectory(values.text("folder")))
+  } runWithValues: { values in
+    guard !values.text("folder").isEmpty else {
+      printError("--folder is required; only the node agent should start this command")
+      return 2
     }
+    return supervisePod(directory: PodDirectory(values.text("folder")))
   }
 
   /// An internal command that the node agent starts for its first pod.
@@ -34,21 +32,19 @@ extension Command {
       "room", .text,
       help: "padding that reserves space for a pod supervisor's command line; the value is ignored")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      guard !values.text("pods").isEmpty else {
-        printError("--pods is required; only the node agent should start this command")
-        return 2
-      }
-      do throws(Errno) {
-        let runc = InMemoryRuncBinary()
-        let directory = try SupervisorTemplateProcess.serveForkRequests(
-          podsDirectory: values.text("pods"), runc: runc)
-        return directory.map { supervisePod(directory: $0, runc: runc) } ?? 0
-      } catch {
-        printError("supervisor-template: \(error)")
-        return 74
-      }
+  } runWithValues: { values in
+    guard !values.text("pods").isEmpty else {
+      printError("--pods is required; only the node agent should start this command")
+      return 2
+    }
+    do throws(Errno) {
+      let runc = InMemoryRuncBinary()
+      let directory = try SupervisorTemplateProcess.serveForkRequests(
+        podsDirectory: values.text("pods"), runc: runc)
+      return directory.map { supervisePod(directory: $0, runc: runc) } ?? 0
+    } catch {
+      printError("supervisor-template: \(error)")
+      return 74
     }
   }
 }

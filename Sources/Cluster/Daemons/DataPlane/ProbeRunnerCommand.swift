@@ -13,19 +13,17 @@ extension Command {
     var flags = FlagSet(command: "keelson probe-runner")
     flags.declare("pods", .text, help: "directory that contains the node's pod directories")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments) { values in
-      guard !values.text("pods").isEmpty else {
-        printError("--pods is required; only the node agent should start this command")
-        return 2
-      }
-      do throws(Errno) {
-        try ProbeRunner(podsDirectory: values.text("pods"), loop: EventLoop()).run()
-        return 0
-      } catch {
-        printError("probe-runner: \(error)")
-        return 74
-      }
+  } runWithValues: { values in
+    guard !values.text("pods").isEmpty else {
+      printError("--pods is required; only the node agent should start this command")
+      return 2
+    }
+    do throws(Errno) {
+      try ProbeRunner(podsDirectory: values.text("pods"), loop: EventLoop()).run()
+      return 0
+    } catch {
+      printError("probe-runner: \(error)")
+      return 74
     }
   }
 }

@@ -11,16 +11,14 @@ extension Command {
     "proxy", summary: "Run the node's Service proxy (like kube-proxy)."
   ) {
     ProxyFlags.declared
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runDaemon("proxy") {
-        if values.boolean("cleanup") {
-          try ProxyKernelWriter.removeAllKernelState()
-          try IngressServer.removeHAProxy()
-          try BGPSpeaker.stopAndRemoveFiles()
-        } else {
-          try runProxy(values)
-        }
+  } runWithValues: { values in
+    runDaemon("proxy") {
+      if values.boolean("cleanup") {
+        try ProxyKernelWriter.removeAllKernelState()
+        try IngressServer.removeHAProxy()
+        try BGPSpeaker.stopAndRemoveFiles()
+      } else {
+        try runProxy(values)
       }
     }
   }

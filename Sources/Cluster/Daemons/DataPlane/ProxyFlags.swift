@@ -64,8 +64,7 @@ public struct ProxyFlags {
       "healthz-bind-address", .text, default: "0.0.0.0:10256",
       help: "IP:PORT on which to serve /healthz for external load balancers; an empty value "
         + "disables this port")
-    flags.declare(
-      "log-level", .text, default: "info", help: "log level: debug, info, warn or error")
+    flags.declareLogLevel()
     return flags
   }
 
@@ -99,10 +98,10 @@ public struct ProxyFlags {
         "--overlay wireguard cannot encrypt pod traffic with --pod-routes=false; remove one of "
           + "the two flags")
     }
-    if !values.text("data-dir").isEmpty, !values.isGiven("table") {
-      settings.dataDirectory = values.text("data-dir")
+    if let path = values.givenText("data-dir"), !values.isGiven("table") {
+      settings.dataDirectory = path
     }
-    if case let path = values.text("agent-dir"), !path.isEmpty {
+    if let path = values.givenText("agent-dir") {
       settings.readPods = { NodeDirectory(path).connectedPods(withListeningPorts: $0) }
     }
     settings.syncPeriod = values.duration("sync-period")
@@ -152,8 +151,7 @@ public struct ProxyFlags {
           + "dual-stack, append a comma and an IPv6 address")
     }
     let pods = try values.ipRanges("cluster-cidr", freeBitsMin: 2)
-    // The range must be large enough for the DNS server's address, which is the tenth address in
-    // it.
+    // The range must include the DNS server's address, which is its tenth address.
     let services = try values.ipRanges("service-cidr", freeBitsMin: 4)
     guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
       let flag = pods.map(\.family) == addresses.map(\.family) ? "service-cidr" : "cluster-cidr"

@@ -1,6 +1,6 @@
-import Base
-import CommandKit
-import EventLoop
+public import Base
+public import CommandKit
+public import EventLoop
 public import Linux
 
 /// Readers for the flags that long-running components have in common.
@@ -13,11 +13,17 @@ extension FlagValues {
     return address
   }
 
-  func logLevel() throws(InvalidFlagError) -> LogLevel {
+  public func logLevel() throws(InvalidFlagError) -> LogLevel {
     guard let level = LogLevel(name: text("log-level")) else {
       throw InvalidFlagError("--log-level: expected debug, info, warn or error")
     }
     return level
+  }
+}
+
+extension FlagSet {
+  mutating func declareLogLevel() {
+    declare("log-level", .text, default: "info", help: "log level: debug, info, warn or error")
   }
 }
 

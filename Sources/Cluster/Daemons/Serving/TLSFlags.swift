@@ -25,10 +25,8 @@ extension FlagValues {
     }
     policy.cipherSuites = listValue("tls-cipher-suites")
     guard !policy.cipherSuites.isEmpty else { return policy }
-    do {
-      _ = try TLSContext(.client(trustedFile: nil).restricted(by: policy))
-    } catch {
-      throw InvalidFlagError("--tls-cipher-suites: \(error)")
+    _ = try InvalidFlagError.withContext("--tls-cipher-suites") {
+      try TLSContext(.client(trustedFile: nil).restricted(by: policy))
     }
     return policy
   }

@@ -12,8 +12,6 @@ struct ClaimPods {
   let claims: [ClaimName]
   let store: HostStore
 
-  private var access: DirectObjectClient { DirectObjectClient(client: store.client) }
-
   static func displayName(of pod: StoredObject) -> String {
     "\(pod.meta.namespace)/\(pod.meta.name)"
   }
@@ -21,7 +19,7 @@ struct ClaimPods {
   func list() async throws -> [StoredObject] {
     var pods: [StoredObject] = []
     for namespace in Set(claims.map(\.namespace)).sorted() {
-      pods += try await access.list(.pod, in: namespace).objects.filter { pod in
+      pods += try await store.objects.list(.pod, in: namespace).objects.filter { pod in
         pod.pod?.isTerminal == false && Self.node(of: pod) != nil
           && Self.claims(of: pod).contains(where: claims.contains)
       }
@@ -34,7 +32,7 @@ struct ClaimPods {
   }
 
   /// Deletes the pods and waits until their nodes have stopped them, except for pods on
-  /// `lostNodes`. The volumes must be blocked.
+  /// `lostNodes`. The caller must have blocked the scheduling of new pods that use the volumes.
   func stopPods(lostNodes: Set<String>, loop: EventLoop, steps: StepPrinter) async throws {
     var deadline = Machine.now()
     var deleted: Set<String> = []
@@ -48,7 +46,7 @@ struct ClaimPods {
             advice: "scale their workload to 0, then run the command again")
         }
         let isLost = Self.node(of: pod).map(lostNodes.contains) == true
-        try await access.delete(pod: pod, graceSeconds: isLost ? 0 : nil)
+        try await store.objects.delete(pod: pod, graceSeconds: isLost ? 0 : nil)
         steps.printStep("pod", "deleting \(Self.displayName(of: pod))")
         let grace = pod.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
         deadline = max(deadline, Machine.now() + .seconds(min(max(grace, 0), 86_400) + 60))

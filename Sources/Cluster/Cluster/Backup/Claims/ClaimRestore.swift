@@ -43,8 +43,7 @@ struct ClaimRestore {
     }
     let saved = try claims.reduce(into: [:]) { $0[$1] = try volume(of: $1, in: archive) }
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
-    let store = HostStore(try access.client())
-    try await store.closingAfter {
+    try await access.withStore { store in
       let transfer = try await ClaimTransfer(
         claims, to: values.givenText("node"), access: access, store: store, steps: steps)
       let uploads = try await transfer.startUploads()
@@ -64,7 +63,7 @@ struct ClaimRestore {
     steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
-  /// Released volumes are ignored, because they may have belonged to a claim with the same name.
+  /// Ignores released volumes, because they may have belonged to an earlier claim of that name.
   private func volume(of claim: ClaimName, in archive: BackupArchive) throws -> VolumeIndex.Volume {
     let all = archive.volumeIndex?.volumes ?? []
     let found = all.filter { $0.claim == "\(claim)" && !$0.isReleased }

@@ -31,7 +31,7 @@ struct ClaimTransfer {
   private var objects: DirectObjectClient { DirectObjectClient(client: store.client) }
   private var pods: ClaimPods { ClaimPods(claims: items.map(\.claim), store: store) }
 
-  /// Without `node`, each claim stays on its node.
+  /// If `node` is nil, each claim stays on its node.
   init(
     _ claims: [ClaimName], to node: String?, access: StoreAccess, store: HostStore,
     steps: StepPrinter
@@ -60,11 +60,9 @@ struct ClaimTransfer {
   private static func volume(of claim: ClaimName, in store: HostStore) async throws
     -> ProvisionedVolume?
   {
-    let objects = DirectObjectClient(client: store.client)
-    let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
-    guard let object = try await objects.object(key), !object.meta.isBeingDeleted,
+    guard let object = try await store.objects.object(claim.key), !object.meta.isBeingDeleted,
       let name = object.json["spec"]?["volumeName"]?.string,
-      let volume = try await objects.object(ObjectKey(.persistentVolume, name: name)),
+      let volume = try await store.objects.object(ObjectKey(.persistentVolume, name: name)),
       volume.json["spec"]?["claimRef"]?["uid"]?.string == object.meta.uid
     else { return nil }
     var provisioned = ProvisionedVolume(volume)
@@ -74,9 +72,7 @@ struct ClaimTransfer {
   }
 
   private static func isEphemeral(_ claim: ClaimName, in store: HostStore) async throws -> Bool {
-    let key = ObjectKey(.persistentVolumeClaim, namespace: claim.namespace, name: claim.name)
-    return try await DirectObjectClient(client: store.client).object(key)?.meta.controller?.kind
-      == "Pod"
+    try await store.objects.object(claim.key)?.meta.controller?.kind == "Pod"
   }
 
   /// Returns a client for a node that is connected and responds.
@@ -272,7 +268,11 @@ struct ClaimTransfer {
     } catch {
       printError(
         "Warning: the old data of \(item.claim) stays in volumes/\(item.volume.name) on "
-          + "\(item.source): \((error as? CommandError)?.message ?? "\(error)")")
+          + "\(item.source): \(error.messageWithoutAdvice)")
     }
   }
+}
+
+extension ClaimName {
+  fileprivate var key: ObjectKey { .init(.persistentVolumeClaim, namespace: namespace, name: name) }
 }

@@ -11,37 +11,32 @@ extension Command {
     flags.declare(
       "yes", letter: "y", .boolean, help: "stop the pods without asking for confirmation")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let claims = try ClaimName.parse(values.operands)
-      guard !claims.isEmpty else { throw InvalidFlagError("expected a PVC, as NAMESPACE/NAME") }
-      guard let node = values.givenText("node") else {
-        throw InvalidFlagError("--node is required")
-      }
-      try plan.requireControlPlane()
-      let (access, steps) = (
-        StoreAccess(plan: plan, directory: directory, loop: loop), StepPrinter()
-      )
-      let store = HostStore(try access.client())
+  } runOnCluster: { values, plan, directory, loop in
+    let claims = try ClaimName.parse(values.operands)
+    guard !claims.isEmpty else { throw InvalidFlagError("expected a PVC, as NAMESPACE/NAME") }
+    guard let node = values.givenText("node") else {
+      throw InvalidFlagError("--node is required")
+    }
+    try plan.requireControlPlane()
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    let steps = StepPrinter()
+    try await access.withStore { store in
       func makeTransfer(of claims: [ClaimName]) async throws -> ClaimTransfer {
         try await ClaimTransfer(claims, to: node, access: access, store: store, steps: steps)
       }
-      try await store.closingAfter {
-        let items = try await makeTransfer(of: claims).items
-        let (moving, staying) = (
-          items.filter { $0.source != node }, items.filter { $0.source == node }
-        )
-        if !moving.isEmpty {
-          try await makeTransfer(of: moving.map(\.claim)).moveClaims(
-            isConfirmed: values.boolean("yes"))
-        }
-        try await makeTransfer(of: staying.map(\.claim)).unblockVolumes(onlyOwn: false)
-        for item in staying {
-          steps.printStep("volume", "\(item.claim) is on \(node), and pods can use it")
-        }
+      let items = try await makeTransfer(of: claims).items
+      let moving = items.filter { $0.source != node }
+      let staying = items.filter { $0.source == node }
+      if !moving.isEmpty {
+        try await makeTransfer(of: moving.map(\.claim)).moveClaims(
+          isConfirmed: values.boolean("yes"))
       }
-      return 0
+      try await makeTransfer(of: staying.map(\.claim)).unblockVolumes(onlyOwn: false)
+      for item in staying {
+        steps.printStep("volume", "\(item.claim) is on \(node), and pods can use it")
+      }
     }
+    return 0
   }
 }
 

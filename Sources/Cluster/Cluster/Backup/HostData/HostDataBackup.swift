@@ -4,8 +4,8 @@ import ClusterCore
 import CommandKit
 import Linux
 
-/// Adds this host's `HostDataDirectory` to a backup archive. A directory that cannot be copied is
-/// recorded, and does not prevent the backup.
+/// Adds this host's cluster history and add-on data to a backup archive. A directory that cannot be
+/// copied is recorded, and does not prevent the backup.
 struct HostDataBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory

@@ -3,8 +3,8 @@ import ClusterCore
 import CommandKit
 import Linux
 
-/// Restores the `HostDataDirectory` that this host lacks. Each directory is restored atomically,
-/// and a failure does not prevent the cluster's restore.
+/// Restores the cluster history and the add-on data that this host lacks. Each directory is
+/// restored atomically, and a failure does not prevent the cluster's restore.
 struct HostDataRestore {
   private let archive: BackupArchive
   private let steps: StepPrinter

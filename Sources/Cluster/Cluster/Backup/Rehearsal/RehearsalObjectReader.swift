@@ -5,7 +5,7 @@ import HTTP
 import JSON
 import Transport
 
-/// A reader of all stored objects through the API server of a rehearsal.
+/// Reads all stored objects through the temporary API server of `keelson restore --rehearse`.
 struct RehearsalObjectReader {
   private(set) var count = 0
   /// The claims, as `NAMESPACE/NAME`, by the name of their PersistentVolume.
@@ -72,7 +72,7 @@ struct RehearsalObjectReader {
     }
   }
 
-  /// Prefers the storage version, which needs no conversion.
+  /// Reads the custom resources in their storage version if possible, which needs no conversion.
   private mutating func readCustomResources(_ definition: JSONValue) async throws {
     let (spec, conditions) = (definition["spec"], definition["status"]?["conditions"]?.array ?? [])
     let served = (spec?["versions"]?.array ?? []).filter { $0["served"]?.bool == true }

@@ -22,9 +22,8 @@ final class RehearsalServers {
       (membership.host.uid, membership.servers) = (old.uid, HostList())
       plan.setMembership(membership)
     }
-    (plan.members, plan.apiServers) = (
-      Array(plan.members.prefix(1)), Array(plan.apiServers.prefix(1))
-    )
+    plan.members = Array(plan.members.prefix(1))
+    plan.apiServers = Array(plan.apiServers.prefix(1))
     (plan.network.isOn, plan.hasStaticPods) = (false, false)
     // Override the flags' file paths, because a running cluster may be using those files. If a flag
     // is repeated, its last value applies.
@@ -55,8 +54,7 @@ final class RehearsalServers {
     _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
     let table = try DerivedClusterFiles(directory: directory).writeAll(program: "/proc/self/exe")
     for row in plan.members.compactMap({ table[$0.name] }) {
-      let member = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-      try await member.closingAfter {
+      try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { member in
         try await startProcess(row) { (try? await member.records()) != nil }
       }
     }

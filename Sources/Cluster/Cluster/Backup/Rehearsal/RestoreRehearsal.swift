@@ -51,8 +51,7 @@ struct RestoreRehearsal {
   /// Returns a message if the host has too little memory. The data is held in memory several times:
   /// in the snapshot, in the member's files, and in both servers.
   private func memoryShortageMessage() throws -> String? {
-    let snapshot = archive.entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
-    let required = snapshot * 6 + (256 << 20)
+    let required = archive.snapshotBytes * 6 + (256 << 20)
     let line = try Files.read("/proc/meminfo").text.split(byte: "\n").first {
       $0.hasPrefix("MemAvailable:")
     }

@@ -7,7 +7,7 @@ import JSON
 import Linux
 import StoreClient
 
-/// One run of `keelson restore`. It observes the host, and performs the steps of `RestorePlan`.
+/// Implements `keelson restore`: observes the host, and performs the steps of `RestorePlan`.
 struct ClusterRestore {
   let archive: BackupArchive
   let values: FlagValues
@@ -31,9 +31,8 @@ struct ClusterRestore {
     let lock = try initialStart.acquireLock()
     let existing = try existingPlan()
     var observed = RestoreObservation(manifest: archive.manifest, now: Machine.wallTime())
-    (observed.existingCluster, observed.journal) = (
-      existing?.token, try directory.readRestoreJournal()
-    )
+    observed.existingCluster = existing?.token
+    observed.journal = try directory.readRestoreJournal()
     guard existing == nil || existing?.token == archive.manifest.cluster else {
       throw RestoreRejection.otherCluster
     }
@@ -105,10 +104,8 @@ struct ClusterRestore {
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     let options: ClusterOptions = isStoreOnly ? try .forStoreUp(flags.parse([])) : try .empty()
-    var makeClusterStart = ClusterStart(
-      directory: directory, loop: loop, options: options, steps: steps)
-    makeClusterStart.isRestoring = true
-    return makeClusterStart
+    return ClusterStart(
+      directory: directory, loop: loop, options: options, steps: steps, isRestoring: true)
   }
 
   private func existingPlan() throws -> ClusterPlan? {

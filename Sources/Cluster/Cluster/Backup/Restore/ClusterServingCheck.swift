@@ -10,7 +10,7 @@ struct ClusterServingCheck {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  /// Records the result, so that it outlasts a restart. Returns when to check again.
+  /// Saves the result in a file, so that it survives a restart. Returns when to check again.
   func checkAndRecord() async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isServer else { return nil }

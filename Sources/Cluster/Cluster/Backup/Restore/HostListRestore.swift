@@ -21,9 +21,7 @@ struct HostListRestore {
   func run() async throws {
     try await start.prepareCertificates(plan, isNew: false)
     try await startMember()
-    let access = StoreAccess(plan: plan, directory: directory, loop: start.loop)
-    let store = HostStore(try access.client())
-    try await store.closingAfter {
+    try await StoreAccess(plan: plan, directory: directory, loop: start.loop).withStore { store in
       try await updateHosts(in: store)
       try await deleteOrphanedPods(in: store)
       try await updateCAs(in: store)
@@ -71,13 +69,12 @@ struct HostListRestore {
   /// Deletes the pods of Nodes that no longer exist. Otherwise, they would appear to be running and
   /// stay in their Services until the pod garbage collector deletes them.
   private func deleteOrphanedPods(in store: HostStore) async throws {
-    let access = DirectObjectClient(client: store.client)
-    let nodes = Set(try await access.list(.node, in: nil).objects.map(\.meta.name))
-    let orphans = try await access.list(.pod, in: nil).objects.filter { pod in
+    let nodes = Set(try await store.objects.list(.node, in: nil).objects.map(\.meta.name))
+    let orphans = try await store.objects.list(.pod, in: nil).objects.filter { pod in
       let node = pod.json["spec"]?["nodeName"]?.string ?? ""
       return !node.isEmpty && !nodes.contains(node)
     }
-    for pod in orphans { try await access.delete(pod: pod, graceSeconds: 0) }
+    for pod in orphans { try await store.objects.delete(pod: pod, graceSeconds: 0) }
     if !orphans.isEmpty {
       start.steps.printStep("pods", "deleted \(orphans.count) on removed Nodes")
     }

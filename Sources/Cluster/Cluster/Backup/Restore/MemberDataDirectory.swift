@@ -45,12 +45,22 @@ struct MemberDataDirectory {
   }
 
   private static func move(_ names: [String], from source: String, to target: String) throws {
-    do throws(Errno) {
+    try CommandError.withContext("cannot move the files in \(source) to \(target)") {
       for name in names { try Files.rename("\(source)/\(name)", to: "\(target)/\(name)") }
       try Files.syncDirectory(target)
       try Files.syncDirectory(source)
-    } catch {
-      throw CommandError("cannot move the files in \(source) to \(target): \(error)")
     }
+  }
+}
+
+extension ClusterDirectory {
+  func data(of member: ClusterPlan.Member) -> MemberDataDirectory {
+    MemberDataDirectory(path: dataPath(of: member.name))
+  }
+}
+
+extension ClusterPlan {
+  func hasMemberData(in directory: ClusterDirectory) -> Bool {
+    members.contains { directory.data(of: $0).exists }
   }
 }

@@ -10,11 +10,8 @@ extension DirectObjectClient {
     while case let view = try await self.readView(of: [key]), let current = view[key],
       current.meta.uid == pod.meta.uid
     {
-      var context = DirectObjectClient.makePlanContext()
-      let transaction = try registry.transaction(
-        for: Step([.delete(current, DeleteOptions(gracePeriodSeconds: graceSeconds))]), in: view,
-        context: &context)
-      if try await commit(transaction) { break }
+      let options = DeleteOptions(gracePeriodSeconds: graceSeconds)
+      if try await commit(Step([.delete(current, options)]), in: view) { break }
     }
   }
 }

@@ -45,43 +45,39 @@ extension Command {
     ClaimRestore.declareFlags(in: &flags)
     S3Flags.declare(in: &flags)
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        guard values.operands.count == 1 else { throw InvalidFlagError("expected one backup file") }
-        let steps = StepPrinter()
-        let directory = try ClusterDirectory(clusterPath(values))
-        let claims = try ClaimRestore(values)
-        let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
-        if values.boolean("rehearse") {
-          let result = try RehearsalProcess.run(source, printsSteps: true)
-          try result.requirePassed()
-          steps.printHeading("The rehearsal passed: \(result.message).")
-          return 0
-        }
-        let archive = try source.verify(steps: steps)
-        steps.printStep(
-          "backup",
-          "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
-        if let claims {
-          try await claims.run(from: archive, in: directory, loop: loop, steps: steps)
-          return 0
-        }
-        let volumes = try VolumeRestore.index(of: archive, ifSelectedBy: values)
-        var restore = ClusterRestore(
-          archive: archive, values: values, directory: directory, loop: loop, steps: steps)
-        restore.requiresNode = volumes?.volumes.isEmpty == false
-        let target = values.boolean("volumes-only") ? nil : try await restore.run()
-        if let volumes {
-          let plan = try ClusterPlan.existing(in: directory)
-          try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
-            .run(volumes, from: archive)
-        }
-        steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
-        for line in target?.nextStepsLines(archive, in: directory) ?? [] { printOutput(line) }
-        return 0
-      }
+  } runAsync: { values, loop in
+    guard values.operands.count == 1 else { throw InvalidFlagError("expected one backup file") }
+    let steps = StepPrinter()
+    let directory = try ClusterDirectory(clusterPath(values))
+    let claims = try ClaimRestore(values)
+    let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
+    if values.boolean("rehearse") {
+      let result = try RehearsalProcess.run(source, printsSteps: true)
+      try result.requirePassed()
+      steps.printHeading("The rehearsal passed: \(result.message).")
+      return 0
     }
+    let archive = try source.verify(steps: steps)
+    steps.printStep(
+      "backup",
+      "verified; written on \(archive.manifest.host) at \(archive.manifest.created.rfc3339)")
+    if let claims {
+      try await claims.run(from: archive, in: directory, loop: loop, steps: steps)
+      return 0
+    }
+    let volumes = try VolumeRestore.index(of: archive, ifSelectedBy: values)
+    var restore = ClusterRestore(
+      archive: archive, values: values, directory: directory, loop: loop, steps: steps)
+    restore.requiresNode = volumes?.volumes.isEmpty == false
+    let target = values.boolean("volumes-only") ? nil : try await restore.run()
+    if let volumes {
+      let plan = try ClusterPlan.existing(in: directory)
+      try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
+        .run(volumes, from: archive)
+    }
+    steps.printHeading("Restored in \(formatSeconds(steps.elapsed)) s.")
+    for line in target?.nextStepsLines(archive, in: directory) ?? [] { printOutput(line) }
+    return 0
   }
 }
 

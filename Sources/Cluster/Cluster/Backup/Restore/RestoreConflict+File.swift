@@ -6,9 +6,7 @@ import Linux
 
 extension RestoreConflict {
   init(in directory: ClusterDirectory) throws {
-    let path = directory.restoreConflictFile
-    let contents = Files.exists(path) ? try Files.read(path) : Bytes()
-    self.init(try? JSONValue(parsing: contents))
+    self.init(try Files.readJSON(directory.restoreConflictFile))
   }
 }
 

@@ -5,8 +5,8 @@ import EventLoop
 import JSON
 import Linux
 
-/// The message that a restored host sends to the servers that it replaces. `RestoreConflict`
-/// decides whether they stop.
+/// The message that a restored host sends to the store and control plane hosts that it replaces.
+/// `RestoreConflict` decides whether they stop.
 ///
 /// The message only names the restored host. The receiver verifies that host's certificate against
 /// the CA, and then queries whether it is still part of the cluster.
@@ -49,9 +49,7 @@ struct RestoreNotice {
     else { return false }
     // A rejoining host has no data until its member has been added to the store, so the member is
     // checked only if there is data.
-    let hasData = plan.members.contains {
-      MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists
-    }
+    let hasData = plan.hasMemberData(in: directory)
     let response = try await BootstrapClient(directory: directory, loop: loop).callAnyServer(
       .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
     let isReplaced = response["isReplaced"]?.bool == true || response["isRemoved"]?.bool == true
@@ -78,8 +76,7 @@ struct RestoreNotice {
 
 extension ReplacedServers {
   init(in directory: ClusterDirectory) throws {
-    let path = Self.path(in: directory)
-    self.init(Files.exists(path) ? try? JSONValue(parsing: try Files.read(path)) : nil)
+    self.init(try? JSONValue(parsing: Files.read(Self.path(in: directory))))
   }
 
   func save(in directory: ClusterDirectory) throws {

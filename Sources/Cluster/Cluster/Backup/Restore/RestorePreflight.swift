@@ -32,7 +32,7 @@ struct RestorePreflight {
         + "'keelson hosts remove NAME' if it is lost")
   }
 
-  /// A component would fail to start without the files that its flags name.
+  /// Throws if a file that a flag names is missing, because its component would fail to start.
   func checkFlagFiles() throws {
     let missing = archive.missingFlagFiles(of: target.plan).filter { !Files.exists($0.path) }
     guard !missing.isEmpty else { return }
@@ -73,7 +73,7 @@ struct RestorePreflight {
     }
   }
 
-  /// Connects to the servers that the restore replaces. Nothing is sent.
+  /// Returns the servers that the restore replaces and that still accept TCP connections.
   func respondingHosts(isNewHost: Bool) async throws -> [String] {
     var responding: Set<String> = []
     for host in target.oldHosts where host.address != target.hosts?.localHost.address {

@@ -28,9 +28,8 @@ struct RestoreTarget {
     }
     if existing == nil { plan.sharesDirectory = try !directory.foreignPaths().isEmpty }
     guard let membership = plan.membership else {
-      if let flag = ["name", "address", "roles", "api-address", "overlay"].first(
-        where: values.isGiven)
-      {
+      let hostFlags = ["name", "address", "roles", "api-address", "overlay"]
+      if let flag = hostFlags.first(where: values.isGiven) {
         throw InvalidFlagError("--\(flag) applies only to the backup of a multi-host cluster")
       }
       return
@@ -66,14 +65,10 @@ struct RestoreTarget {
   }
 
   static func readPlan(in archive: BackupArchive) throws -> ClusterPlan {
-    let plan: ClusterPlan
-    do throws(ClusterFileError) {
-      plan = try ClusterPlan(decoding: archive.clusterFiles["cluster.json"] ?? Bytes())
-    } catch {
-      throw CommandError(
-        "cannot read cluster.json in the backup \(archive.name): \(error)",
-        advice: "use Keelson \(archive.manifest.version), which wrote the backup")
-    }
+    let plan = try CommandError.withContext(
+      "cannot read cluster.json in the backup \(archive.name)",
+      advice: "use Keelson \(archive.manifest.version), which wrote the backup"
+    ) { try ClusterPlan(decoding: archive.clusterFiles["cluster.json"] ?? Bytes()) }
     if let missing = plan.filesRequiredInBackup.first(where: { archive.clusterFiles[$0] == nil }) {
       throw CommandError("the backup \(archive.name) does not contain \(missing)")
     }

@@ -68,8 +68,7 @@ extension ClusterDirectory {
   var restoreJournalFile: String { run + "/restore.json" }
 
   func readRestoreJournal() throws -> RestoreJournal? {
-    guard Files.exists(restoreJournalFile) else { return nil }
-    return RestoreJournal(try? JSONValue(parsing: try Files.read(restoreJournalFile)))
+    RestoreJournal(try? JSONValue(parsing: Files.read(restoreJournalFile)))
   }
 
   /// Throws if a restore was interrupted, because the store may then be empty or incomplete.

@@ -9,7 +9,7 @@ import StoreClient
 
 /// Connects a host to its cluster's current servers, for example after a restore on another host.
 ///
-/// It needs no token: each side verifies the other against the CA that it already trusts.
+/// No join token is needed: each side verifies the other against the CA that it already trusts.
 struct ServerReconnection {
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -40,8 +40,7 @@ struct ServerReconnection {
       case .stopHost: try ClusterStop(plan: plan, directory: directory, steps: start.steps).run()
       case .fetchServers: try await fetchServers(from: address, plan)
       case .moveMemberDataAside:
-        let data = MemberDataDirectory(
-          path: directory.dataPath(of: ClusterPlan.Member(of: localHost).name))
+        let data = directory.data(of: ClusterPlan.Member(of: localHost))
         if let previous = try data.moveAside() { start.steps.printStep("previous data", previous) }
       case .restartComponents:
         guard try restartHostAgent() else { continue }
@@ -120,8 +119,7 @@ struct ServerReconnection {
     let host = try plan.requireMembership().host
     try await start.prepareCertificates(plan, isNew: false)
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
-    let store = HostStore(try access.client(plan.otherEndpoints))
-    return try await store.closingAfter { try await store.memberPlan(for: host) }
+    return try await access.withStore(plan.otherEndpoints) { try await $0.memberPlan(for: host) }
   }
 
   /// Restarts the host agent, whose watch would otherwise retry the old addresses forever. Returns

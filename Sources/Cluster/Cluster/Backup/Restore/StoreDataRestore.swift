@@ -18,10 +18,7 @@ struct StoreDataRestore {
   }
 
   /// The space for the extracted snapshot and for each member's data, with a margin.
-  var requiredBytes: UInt64 {
-    let snapshot = archive.entries.first { $0.path == BackupFormat.snapshotPath }?.sizeBytes ?? 0
-    return snapshot * UInt64(plan.members.count + 1) + (64 << 20)
-  }
+  var requiredBytes: UInt64 { archive.snapshotBytes * UInt64(plan.members.count + 1) + (64 << 20) }
 
   /// Builds each member's data in a staging directory. The current data is unchanged, so members
   /// can be running.
@@ -42,7 +39,7 @@ struct StoreDataRestore {
         snapshot: status.revision, created: archive.manifest.created, current: currentRevision,
         now: Machine.wallTime())
       for member in plan.members {
-        try Files.removeTree(dataDirectory(of: member).stagingDirectory)
+        try Files.removeTree(directory.data(of: member).stagingDirectory)
         let flags = restoreFlags(of: member, increase: increase, keyFile: keyFile)
         _ = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
         steps.printStep(
@@ -52,7 +49,7 @@ struct StoreDataRestore {
       }
     } catch {
       for member in plan.members {
-        try? Files.removeTree(dataDirectory(of: member).stagingDirectory)
+        try? Files.removeTree(directory.data(of: member).stagingDirectory)
       }
       let reason = "\(error)".replacing(bytes: file.procPath, with: "the store snapshot")
       throw CommandError("cannot restore \(archive.name): \(reason)")
@@ -62,15 +59,11 @@ struct StoreDataRestore {
 
   func replaceMemberData() throws {
     for member in plan.members {
-      if let previous = try dataDirectory(of: member).moveAside() {
+      if let previous = try directory.data(of: member).moveAside() {
         steps.printStep("previous data", previous)
       }
-      try dataDirectory(of: member).installStagedData()
+      try directory.data(of: member).installStagedData()
     }
-  }
-
-  private func dataDirectory(of member: ClusterPlan.Member) -> MemberDataDirectory {
-    MemberDataDirectory(path: directory.dataPath(of: member.name))
   }
 
   private func restoreFlags(of member: ClusterPlan.Member, increase: Int64, keyFile: String?)
@@ -79,7 +72,7 @@ struct StoreDataRestore {
     let address = plan.membership?.host.address ?? .loopback
     let peers = plan.members.map { "\($0.name)=\($0.peerURL(at: address))" }
     return [
-      "--data-dir", dataDirectory(of: member).stagingDirectory, "--name", member.name,
+      "--data-dir", directory.data(of: member).stagingDirectory, "--name", member.name,
       "--initial-advertise-peer-urls", member.peerURL(at: address),
       "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-token", plan.token,
       "--bump-revision", "\(increase)",

@@ -37,8 +37,7 @@ struct S3Backup {
         advice: "choose another key, or use --overwrite")
     }
     let staging = backup.directory.run + "/backup-upload"
-    let lock = try Files.open(staging + ".lock", [.write, .create])
-    try lock.lock()
+    let lock = try Files.acquireLock(staging + ".lock")
     defer { extendLifetime(lock) }
     try Files.removeTree(staging)
     try Files.makeDirectories(staging)
@@ -54,7 +53,7 @@ struct S3Backup {
     return archive
   }
 
-  /// A prefix selects the newest backup below it.
+  /// Downloads the backup. If the URL is a prefix, it selects the newest backup below it.
   func download(steps: StepPrinter) throws -> BackupSource {
     let source = location.isPrefix ? try newestBackupLocation() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
@@ -65,17 +64,15 @@ struct S3Backup {
     return try BackupSource(path: file.procPath, name: source.description)
   }
 
-  /// The file is unlinked, so it and the keys in it are removed when this process exits.
+  /// Creates an unlinked file, so that the keys in it are removed when this process exits.
   private static func temporaryFile(in directory: String) throws -> FileDescriptor {
     let path = "\(directory)/keelson-\(Hex.encode(SecureRandom.bytes(8)))"
-    do throws(Errno) {
+    return try CommandError.withContext(
+      "cannot create a temporary file in \(directory)", advice: "set TMPDIR to another directory"
+    ) {
       let file = try Files.open(path, [.write, .create, .exclusive])
       try Files.remove(path)
       return file
-    } catch {
-      throw CommandError(
-        "cannot create a temporary file in \(directory): \(error)",
-        advice: "set TMPDIR to another directory")
     }
   }
 
@@ -85,10 +82,8 @@ struct S3Backup {
       formats.contains { object.key.hasSuffix(bytes: $0.rawValue) }
     }
     func sortKey(_ object: S3Listing.Object) -> (WallTime, WallTime, String) {
-      (
-        .creationTime(backupName: object.key, modified: object.modified), object.modified,
-        object.key
-      )
+      let created = WallTime.creationTime(backupName: object.key, modified: object.modified)
+      return (created, object.modified, object.key)
     }
     guard let newest = backups.max(by: { sortKey($0) < sortKey($1) }) else {
       throw CommandError(

@@ -44,7 +44,7 @@ struct S3Client {
   private static let firstContactAttemptsMax = 5
   private static let retryPeriod = Duration.seconds(300)
   private static let backoff = Backoff(first: .milliseconds(250), longest: .seconds(8))
-  /// This also limits the time for sending one part.
+  /// The connection timeout, which also limits the time for sending one part of an upload.
   private static let timeout = Duration.seconds(120)
   private static let documentBytesMax = 16 << 20
 
@@ -120,9 +120,11 @@ struct S3Client {
   /// Runs `body`, and converts its errors to a message that names the operation and the fix.
   func withErrorContext<Value>(_ operation: String, _ body: () throws -> Value) throws -> Value {
     let subject = "cannot \(operation) (endpoint \(access.endpoint))"
-    do { return try body() } catch let error as CommandError { throw error } catch let error
-      as ErrorResponse
-    {
+    do {
+      return try body()
+    } catch let error as CommandError {
+      throw error
+    } catch let error as ErrorResponse {
       // Some messages repeat the access key ID, and nodes can read the errors of scheduled backups.
       let detail = [error.document["Code"], error.document["Message"]].compactMap(\.self)
         .joined(separator: ": ").replacing(bytes: access.accessKeyID, with: "ACCESS_KEY_ID")
@@ -185,9 +187,9 @@ struct S3Client {
 
   private static func isTemporary(_ error: any Error) -> Bool {
     switch error as? HTTPClientError {
-    case .rejectedByProxy(let status): return (502...504).contains(status.rawValue)
-    case .truncated, .timedOut, .unreachable: return true
-    default: return (error as? ErrorResponse)?.isTemporary ?? false
+    case .rejectedByProxy(let status): (502...504).contains(status.rawValue)
+    case .truncated, .timedOut, .unreachable: true
+    default: (error as? ErrorResponse)?.isTemporary ?? false
     }
   }
 

@@ -74,10 +74,8 @@ enum S3Flags {
   }
 
   /// Without a scheme, the endpoint uses HTTPS.
-  private static func endpointURL(_ endpointText: String) throws -> String {
-    guard
-      let url = try? URL(
-        endpointText.contains(bytes: "://") ? endpointText : "https://" + endpointText),
+  private static func endpointURL(_ text: String) throws -> String {
+    guard let url = try? URL(text.contains(bytes: "://") ? text : "https://" + text),
       ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
     else {
       throw InvalidFlagError(
@@ -87,11 +85,8 @@ enum S3Flags {
   }
 
   private static func readCertificates(in path: String) throws -> String {
-    let contents: String
-    do throws(Errno) {
-      contents = try Files.read(path).text
-    } catch {
-      throw CommandError("cannot read the S3 CA bundle \(path): \(error)")
+    let contents = try CommandError.withContext("cannot read the S3 CA bundle \(path)") {
+      try Files.read(path).text
     }
     guard contents.contains(bytes: "-----BEGIN CERTIFICATE-----") else {
       throw CommandError("the S3 CA bundle \(path) contains no PEM certificate")

@@ -16,7 +16,7 @@ struct BackupDirectory {
     self.path = path
     self.series = series
     try MountChecks.requireMounted(path, for: "use the backup directory")
-    do throws(Errno) {
+    try CommandError.withContext("cannot use the backup directory \(path)") {
       try Files.makeDirectories(path)
       for name in try Files.list(path)
       where name.hasPrefix(bytes: series.prefix)
@@ -24,12 +24,10 @@ struct BackupDirectory {
       {
         try Files.remove("\(path)/\(name)")
       }
-    } catch {
-      throw CommandError("cannot use the backup directory \(path): \(error)")
     }
   }
 
-  /// Names have a resolution of one second.
+  /// Returns the path for a new backup. It may wait, because names have a resolution of one second.
   func unusedPath(_ format: BackupSeries.Format, loop: EventLoop) async throws -> String {
     while true {
       let file = "\(path)/\(series.fileName(at: Machine.wallTime(), format))"
@@ -40,7 +38,7 @@ struct BackupDirectory {
 
   /// Deletes the files that `expired` selects among all names in the directory.
   func prune(_ expired: ([String]) -> [String]) throws {
-    do throws(Errno) {
+    try CommandError.withContext("cannot delete expired backups in \(path)") {
       for name in expired(try Files.list(path)) {
         do throws(Errno) {
           try Files.remove("\(path)/\(name)")
@@ -49,8 +47,6 @@ struct BackupDirectory {
           if error != .notFound { throw error }
         }
       }
-    } catch {
-      throw CommandError("cannot delete expired backups in \(path): \(error)")
     }
   }
 

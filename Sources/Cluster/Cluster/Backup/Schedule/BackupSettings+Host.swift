@@ -3,6 +3,7 @@ import CommandKit
 
 extension BackupSettings {
   var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
+  var backupPassphrase: BackupPassphrase? { passphrase.map(BackupPassphrase.init(secret:)) }
 
   static func warnAboutPause() { printError("Warning: \(pauseMessage); \(pauseFix)") }
 
@@ -19,9 +20,8 @@ extension BackupSettings {
   /// a member has no store encryption key, so it queries the store hosts.
   func requireEncryptionIfStoreEncrypted(_ access: StoreAccess) async throws {
     guard passphrase == nil, access.plan.members.isEmpty else { return }
-    let (plan, endpoint) = (
-      access.plan, HealthEndpoint(directory: access.directory, loop: access.loop)
-    )
+    let plan = access.plan
+    let endpoint = HealthEndpoint(directory: access.directory, loop: access.loop)
     let hosts = try await plan.otherServers(with: .store).concurrentMap {
       await endpoint.fetchHealth($0, plan: plan)
     }

@@ -15,8 +15,7 @@ struct StoredBackupSettings {
   /// Falls back to a serializable read if the store has no quorum, because backups are most
   /// important in that situation.
   init(from access: StoreAccess) async throws {
-    let store = HostStore(try access.client())
-    let entry = try await store.closingAfter {
+    let entry = try await access.withStore { store in
       var request = RangeRequest(key: Self.key)
       if let response = try? await store.client.range(request) { return response.kvs.first }
       request.serializable = true
@@ -33,12 +32,10 @@ struct StoredBackupSettings {
 
   /// Throws if the stored settings have changed since they were read.
   func save(to access: StoreAccess) async throws {
-    let put = PutRequest(key: Self.key, value: Bytes(settings.json.text()))
     let request = TxnRequest(
-      compare: [Compare(target: .mod, key: Self.key, targetUnion: .modRevision(revision))],
-      success: [RequestOp(request: .put(put))])
-    let store = HostStore(try access.client())
-    guard try await store.closingAfter({ try await store.client.txn(request).succeeded }) else {
+      put: Bytes(settings.json.text()), at: Self.key, ifModRevision: revision)
+    let response = try await access.withStore { try await $0.client.txn(request) }
+    guard response.succeeded else {
       throw CommandError(
         "cannot save the backup settings: another command has changed them",
         advice: "run this command again")

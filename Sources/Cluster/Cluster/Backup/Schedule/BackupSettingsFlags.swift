@@ -159,8 +159,8 @@ struct BackupSettingsFlags {
         "--directory: must be outside \(directory.path), because 'keelson reset' deletes its files")
     }
     try MountChecks.requireMounted(path, for: "use the backup directory")
-    do throws(Errno) { try Files.makeDirectories(path) } catch {
-      throw CommandError("cannot create the backup directory \(path): \(error)")
+    try CommandError.withContext("cannot create the backup directory \(path)") {
+      try Files.makeDirectories(path)
     }
     if try Files.status(path).device == Files.status(directory.path).device {
       printError(

@@ -20,9 +20,7 @@ final class BackupTimer {
   private static let interval = Duration.seconds(60)
 
   init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) {
-    self.directory = directory
-    self.loop = loop
-    self.logger = logger
+    (self.directory, self.loop, self.logger) = (directory, loop, logger)
     scheduleCheck(after: Self.firstDelay)
   }
 

@@ -18,22 +18,18 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson backups list", operands: "[s3://BUCKET/PREFIX]")
     S3Flags.declare(in: &flags)
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        var list = BackupList()
-        defer { list.printTable() }
-        guard let operand = values.operands.first else {
-          try await list.addAllBackups(of: ClusterDirectory(clusterPath(values)), loop: loop)
-          return 0
-        }
-        guard values.operands.count == 1, let location = try S3Flags.parseLocation(operand) else {
-          throw InvalidFlagError("expected no argument, or one URL such as s3://BUCKET/PREFIX")
-        }
-        try list.addS3Backups(location, access: S3Flags.accessSettings(values))
-        return 0
-      }
+  } runAsync: { values, loop in
+    var list = BackupList()
+    defer { list.printTable() }
+    guard let operand = values.operands.first else {
+      try await list.addAllBackups(of: ClusterDirectory(clusterPath(values)), loop: loop)
+      return 0
     }
+    guard values.operands.count == 1, let location = try S3Flags.parseLocation(operand) else {
+      throw InvalidFlagError("expected no argument, or one URL such as s3://BUCKET/PREFIX")
+    }
+    try list.addS3Backups(location, access: S3Flags.accessSettings(values))
+    return 0
   }
 
   private static let backupsConfig = Command(
@@ -42,76 +38,70 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson backups config")
     BackupSettingsFlags.declare(in: &flags)
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      try plan.requireControlPlane()
-      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
-      var stored = try await StoredBackupSettings(from: access)
-      let old = stored.settings
-      try BackupSettingsFlags(values: values, directory: directory).apply(to: &stored.settings)
-      if stored.settings != old {
-        try await stored.save(to: access)
-        try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
-      }
-      printOutput(
-        try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
-      if stored.settings.isPaused { BackupSettings.warnAboutPause() }
-      if stored.settings.s3 != nil, stored.settings.passphrase == nil {
-        let risk =
-          try directory.storeKey() == nil
-          ? "are not encrypted, and contain the cluster's keys and Secrets;"
-          : "cannot be restored without the store encryption key; keep a copy elsewhere, or"
-        printError("Warning: the backups in S3 \(risk) use --passphrase-file")
-      }
-      return 0
+  } runOnCluster: { values, plan, directory, loop in
+    try plan.requireControlPlane()
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
+    var stored = try await StoredBackupSettings(from: access)
+    let old = stored.settings
+    try BackupSettingsFlags(values: values, directory: directory).apply(to: &stored.settings)
+    if stored.settings != old {
+      try await stored.save(to: access)
+      try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
     }
+    printOutput(
+      try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
+    if stored.settings.isPaused { BackupSettings.warnAboutPause() }
+    if stored.settings.s3 != nil, stored.settings.passphrase == nil {
+      let risk =
+        try directory.storeKey() == nil
+        ? "are not encrypted, and contain the cluster's keys and Secrets;"
+        : "cannot be restored without the store encryption key; keep a copy elsewhere, or"
+      printError("Warning: the backups in S3 \(risk) use --passphrase-file")
+    }
+    return 0
   }
 
   private static let backupsRun = Command(
     "run", summary: "Take a backup now, with the settings of scheduled backups."
   ) {
     .forClusterCommand("keelson backups run")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, directory, loop in
-      try plan.requireControlPlane()
-      let backup = ScheduledBackup(
-        plan: plan, directory: directory, loop: loop, steps: StepPrinter())
-      if let success = try await backup.run(isForced: true) {
-        printOutput(
-          "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")
-        let record = backup.savedSchedule().record
-        if record.isPaused { BackupSettings.warnAboutPause() }
-        success.omittedVolumes?.warn(about: "the backup")
-        if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
-        for reason in success.omittedData {
-          printError("Warning: the backup does not contain \(reason)")
-        }
-        if success.omittedVolumes?.failure != nil || !success.omittedData.isEmpty { return 1 }
+  } runOnCluster: { _, plan, directory, loop in
+    try plan.requireControlPlane()
+    let backup = ScheduledBackup(
+      plan: plan, directory: directory, loop: loop, steps: StepPrinter())
+    if let success = try await backup.run(isForced: true) {
+      printOutput(
+        "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")
+      let record = backup.savedSchedule().record
+      if record.isPaused { BackupSettings.warnAboutPause() }
+      success.omittedVolumes?.warn(about: "the backup")
+      if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
+      for reason in success.omittedData {
+        printError("Warning: the backup does not contain \(reason)")
       }
-      return 0
+      if success.omittedVolumes?.failure != nil || !success.omittedData.isEmpty { return 1 }
     }
+    return 0
   }
 
   private static let backupsScheduled = Command(
     "__scheduled", summary: "Take a backup if one is due (started by the cluster supervisor)."
   ) {
     .forClusterCommand("keelson backups __scheduled")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let logger = Logger("backup")
-      do {
-        let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
-        if let success = try await backup.run(isForced: false) {
-          logger.info("backup saved", ["location": success.location, "bytes": success.sizeBytes])
-          if let omitted = success.omittedVolumes {
-            logger.warn("backup is incomplete", ["omitted": omitted.text])
-          }
+  } runOnCluster: { _, plan, directory, loop in
+    let logger = Logger("backup")
+    do {
+      let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop)
+      if let success = try await backup.run(isForced: false) {
+        logger.info("backup saved", ["location": success.location, "bytes": success.sizeBytes])
+        if let omitted = success.omittedVolumes {
+          logger.warn("backup is incomplete", ["omitted": omitted.text])
         }
-        return 0
-      } catch {
-        logger.error("failed to take a scheduled backup", ["error": "\(error)"])
-        return 1
       }
+      return 0
+    } catch {
+      logger.error("failed to take a scheduled backup", ["error": "\(error)"])
+      return 1
     }
   }
 }

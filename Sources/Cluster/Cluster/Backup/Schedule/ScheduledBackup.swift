@@ -67,8 +67,7 @@ struct ScheduledBackup {
     await publish(schedule.record)
   }
 
-  /// Whether a backup is running. The saved state cannot show this, because it records a running
-  /// backup as interrupted.
+  /// Whether a backup holds the lock. The saved schedule lists a running backup as interrupted.
   var isRunning: Bool { (try? Files.open(lockFile, .read).tryLock(exclusive: false)) == false }
 
   /// Returns this host's saved schedule state, or a new state if the file is missing or corrupt.
@@ -103,8 +102,8 @@ struct ScheduledBackup {
     if let path = settings.directory { try requireSameMount(of: path, &schedule) }
     let archive: BackupArchive
     if case .upload(let pending) = action, Files.exists(pending) {
-      let passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
-      archive = try BackupArchive(path: pending, passphrase: passphrase, steps: steps)
+      archive = try BackupArchive(
+        path: pending, passphrase: settings.backupPassphrase, steps: steps)
     } else {
       archive = try await writeBackup(settings, &schedule.localRetention)
       schedule.recordPendingUpload(of: settings.s3 == nil ? nil : archive.name, now: now)
@@ -120,8 +119,7 @@ struct ScheduledBackup {
     schedule.recordSuccess(success)
     if schedule.needsRehearsal(settings, now: now) {
       try save(schedule)
-      let source = try BackupSource(
-        path: path, name: path, passphrase: settings.passphrase.map(BackupPassphrase.init(secret:)))
+      let source = try BackupSource(path: path, name: path, passphrase: settings.backupPassphrase)
       let result = try RehearsalProcess.run(source, printsSteps: false)
       steps?.printStep("rehearsal", "\(result.outcome.rawValue): \(result.message)")
       schedule.finishRehearsal(result)
@@ -157,9 +155,9 @@ struct ScheduledBackup {
   {
     let target = try BackupDirectory(settings.directory ?? directory.backups, series: series)
     let path = try await target.unusedPath(settings.format, loop: loop)
-    var backup = ClusterBackup(plan: plan, directory: directory, loop: loop, steps: steps)
-    backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
-    backup.keepsReserve = true
+    let backup = ClusterBackup(
+      plan: plan, directory: directory, loop: loop, passphrase: settings.backupPassphrase,
+      steps: steps, keepsReserve: true)
     let archive = try await backup.write(to: path, includingVolumes: settings.includesVolumes)
     let hosts = try hostNames()
     try target.prune { expiredBackups(among: $0, after: archive, settings, hosts, &retention) }
@@ -177,11 +175,9 @@ struct ScheduledBackup {
     guard settings.prunesS3 else { return object.description }
     do {
       let names = try client.list(prefix).compactMap { $0.key.removingPrefix(prefix.key) }
-      for name in expiredBackups(
+      let expired = expiredBackups(
         among: names, after: archive, settings, try hostNames(), &retention)
-      {
-        try client.delete(prefix.appending(name))
-      }
+      for name in expired { try client.delete(prefix.appending(name)) }
     } catch let error as CommandError {
       printError(
         "Warning: the backup was uploaded, but expired ones remain: \(error.message); if the "
@@ -214,12 +210,11 @@ struct ScheduledBackup {
     try Files.update(stateFile, to: Bytes(schedule.json.text() + "\n"))
   }
 
-  /// Writes the record to the store if it differs. After a failure, the next run tries again.
+  /// Writes the backup status to the store if it differs. After a failure, the next check retries.
   private func publish(_ record: BackupRecord) async {
     let (key, value) = (Bytes(BackupRecord.key(of: record.host)), Bytes(record.json.text()))
     do {
-      let store = HostStore(try access.client())
-      try await store.closingAfter {
+      try await access.withStore { store in
         guard try await store.client.get(key)?.value != value else { return }
         _ = try await store.client.put(PutRequest(key: key, value: value))
       }

@@ -20,9 +20,8 @@ struct StoredBackupRun {
   }
 
   mutating func loadFromStore() async {
-    guard let store = try? HostStore(access.client()),
-      let entry = try? await store.closingAfter({ try await store.client.get(Self.key) })
-    else { return }
+    let entry = try? await access.withStore { try await $0.client.get(Self.key) }
+    guard let entry else { return }
     (last, revision) = (VolumeBackupRun(try? JSONValue(parsing: entry.value)), entry.modRevision)
   }
 
@@ -44,11 +43,7 @@ struct StoredBackupRun {
   }
 
   private func compareAndSwap(with value: JSONValue) async -> TxnResponse? {
-    let put = PutRequest(key: Self.key, value: Bytes(value.text()))
-    let request = TxnRequest(
-      compare: [Compare(target: .mod, key: Self.key, targetUnion: .modRevision(revision))],
-      success: [RequestOp(request: .put(put))])
-    guard let store = try? HostStore(access.client()) else { return nil }
-    return try? await store.closingAfter { try await store.client.txn(request) }
+    let request = TxnRequest(put: Bytes(value.text()), at: Self.key, ifModRevision: revision)
+    return try? await access.withStore { try await $0.client.txn(request) }
   }
 }

@@ -31,11 +31,8 @@ struct AgentVolumeClient: VolumeBackupSource {
     guard let address = NodeRecord(node.json).addresses.first,
       let port = port.flatMap(UInt16.init(exactly:)), port > 0
     else { throw CommandError("the Node's status does not include the address of its agent") }
-    let leaf = "agents/kube-apiserver"
     let tls = TLSSettings.client(
-      TLSCredentials(
-        certificateFile: directory.certificateFile(leaf),
-        privateKeyFile: directory.privateKeyFile(leaf)),
+      directory.credentials("agents/kube-apiserver"),
       trustedFile: plan.caBundlePath(.agents, in: directory), protocols: ["http/1.1"])
     loop = try EventLoop()
     client = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))

@@ -12,8 +12,7 @@ struct ProvisionedVolume {
   var requestedBytes: Int64 = 0
   private let object: StoredObject
 
-  /// The prefix of the nonexistent node name that is set in a volume's node affinity to block the
-  /// volume.
+  /// The prefix of a nonexistent node name. In a volume's node affinity, it keeps new pods Pending.
   private static let blockPrefix = "running-or-interrupted-volume-transfer-"
 
   init(_ object: StoredObject) {
@@ -28,7 +27,7 @@ struct ProvisionedVolume {
   }
   var unlimitedReason: String? { object.meta.annotations[VolumeBackup.unlimitedAnnotation] }
 
-  /// The identifier of the `ClaimTransfer` that has blocked the volume.
+  /// The ID of the `ClaimTransfer` that is blocking the scheduling of the volume's pods.
   var transfer: String? {
     let terms = json["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"]
     return terms?[0]?["matchFields"]?[0]?["values"]?[0]?.string?.removingPrefix(Self.blockPrefix)
@@ -44,7 +43,7 @@ struct ProvisionedVolume {
     throw CommandError("another command has taken over the volume \(name)")
   }
 
-  /// Assigns the volume to a node, and ends a block.
+  /// Assigns the volume to a node, which also undoes `blockScheduling`.
   mutating func assignNode(to target: String) {
     guard node != target || transfer != nil else { return }
     json.editMember("metadata") {
@@ -57,10 +56,8 @@ struct ProvisionedVolume {
   /// false on a conflict.
   func save(_ access: DirectObjectClient) async throws -> Bool {
     if json == object.json { return true }
-    let key = object.key.bytes
     let request = TxnRequest(
-      compare: [Compare(target: .mod, key: key, targetUnion: .modRevision(object.modRevision))],
-      success: [RequestOp(request: .put(PutRequest(key: key, value: json.bytes)))])
+      put: json.bytes, at: object.key.bytes, ifModRevision: object.modRevision)
     return try await access.client.txn(request).succeeded
   }
 

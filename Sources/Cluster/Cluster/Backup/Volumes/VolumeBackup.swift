@@ -28,23 +28,20 @@ struct VolumeBackup {
 
   func write(to writer: BackupWriter, endpoints: [String]) async throws -> VolumeIndex {
     try plan.requireControlPlane()
-    let store = HostStore(
-      try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
-    let access = DirectObjectClient(client: store.client)
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     var connected: [String: StoredObject] = [:]
-    let objects = try await store.closingAfter {
+    let objects = try await access.withStore(endpoints) { store in
       // Use only connected nodes. If this cluster was restored from a backup, a disconnected node
       // may still belong to the original cluster.
-      for node in try await access.list(.node, in: nil).objects {
+      for node in try await store.objects.list(.node, in: nil).objects {
         if try await store.hasHeartbeat(node.meta.name) { connected[node.meta.name] = node }
       }
-      return try await access.list(.persistentVolume, in: nil).objects
+      return try await store.objects.list(.persistentVolume, in: nil).objects
     }
     var index = VolumeIndex()
     let volumes = objects.compactMap { indexEntry($0, failures: &index.failures) }
-    for (name, nodeVolumes) in Dictionary(grouping: volumes, by: \.node).sorted(by: {
-      $0.key < $1.key
-    }) {
+    let byNode = Dictionary(grouping: volumes, by: \.node)
+    for (name, nodeVolumes) in byNode.sorted(by: { $0.key < $1.key }) {
       try copyVolumes(nodeVolumes, from: connected[name], to: writer, &index)
     }
     for object in objects where object.meta.annotations[OmittedVolumes.annotation] == "true" {
@@ -100,7 +97,7 @@ struct VolumeBackup {
     return agent
   }
 
-  /// Returns the volumes in the new entry.
+  /// Copies a volume into a new archive entry, and returns the names of all volumes in that entry.
   private func download(
     _ volume: String, from agent: any VolumeBackupSource, to writer: BackupWriter, part: Int
   ) throws -> [String] {

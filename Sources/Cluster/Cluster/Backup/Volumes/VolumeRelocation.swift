@@ -16,7 +16,7 @@ struct VolumeRelocation {
   let node: String
   let data: NodeDirectory.RestoredVolume
   let steps: StepPrinter
-  /// The `ClaimTransfer` that has blocked the volume, and that must still own it.
+  /// The ID of the `ClaimTransfer` that must still be blocking the scheduling of the volume's pods.
   var transfer: String?
 
   func run(_ access: DirectObjectClient) async throws {

@@ -64,24 +64,20 @@ struct VolumeRestore {
     guard archive.manifest.cluster == plan.token else {
       throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
     }
-    let lock = try Files.open(staging + ".lock", [.write, .create])
-    try lock.lock()
+    let lock = try Files.acquireLock(staging + ".lock")
     defer { extendLifetime(lock) }
     let placements = try await planPlacements(index)
     let missing = try placements.filter {
       try nodeDirectory($0.node).existingVolume($0.volume.name) == nil
     }
     try Mounts.removeTree(staging)
-    // The next run removes the files if this fails.
+    // If this fails, the next restore removes the files.
     defer { try? Mounts.removeTree(staging) }
     try extractParts(Set(missing.map(\.volume.part)), from: archive)
     for (volume, name) in placements {
       let data = try restore(volume, on: name)
       let relocation = VolumeRelocation(volume: volume.name, node: name, data: data, steps: steps)
-      let store = HostStore(try access.client())
-      try await store.closingAfter {
-        try await relocation.run(DirectObjectClient(client: store.client))
-      }
+      try await access.withStore { try await relocation.run($0.objects) }
     }
   }
 
@@ -92,10 +88,8 @@ struct VolumeRestore {
   /// Chooses a node for each volume. Volumes whose node is running on another host are omitted,
   /// because that node has newer data.
   private func planPlacements(_ index: VolumeIndex) async throws -> [Placement] {
-    let store = HostStore(try access.client())
-    let objects = DirectObjectClient(client: store.client)
-    let (volumes, nodes) = try await store.closingAfter {
-      (try await objects.list(.persistentVolume, in: nil), try await objects.list(.node, in: nil))
+    let (volumes, nodes) = try await access.withStore {
+      try await ($0.objects.list(.persistentVolume, in: nil), $0.objects.list(.node, in: nil))
     }
     let owners = Dictionary(
       volumes.objects.map { ($0.meta.name, $0.meta.annotations[VolumeBackup.nodeAnnotation]) }

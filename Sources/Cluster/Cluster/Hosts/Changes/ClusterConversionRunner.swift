@@ -66,8 +66,7 @@ struct ClusterConversionRunner {
     observed.fixedFlags = Self.fixedFlags.filter(values.isGiven)
     observed.isRunning = try ClusterProcesses(directory: directory).isSupervised()
     guard observed.isRunning else { return observed }
-    let store = try store(of: old)
-    try await store.closingAfter {
+    try await access(to: old).withStore { store in
       for node in old.nodes.dropFirst() {
         observed.pods[node] = try await store.evictablePods(onNode: node)
         observed.claims[node] = try await store.claims(onNode: node)
@@ -76,16 +75,15 @@ struct ClusterConversionRunner {
     return observed
   }
 
-  private func store(of plan: ClusterPlan, _ endpoints: [String]? = nil) throws -> HostStore {
-    HostStore(try StoreAccess(plan: plan, directory: directory, loop: start.loop).client(endpoints))
+  private func access(to plan: ClusterPlan) -> StoreAccess {
+    StoreAccess(plan: plan, directory: directory, loop: start.loop)
   }
 
   private func copyStoreData(to plan: ClusterPlan, _ stop: ClusterStop) async throws {
     let keyFile = directory.privateKeyFile("store-encryption")
     let isEncrypted = Files.exists(keyFile)
-    let store = try store(of: old, [old.endpoints[0]])
-    let snapshot = try await store.closingAfter {
-      try await currentSnapshot(of: store, inMemory: isEncrypted)
+    let snapshot = try await access(to: old).withStore([old.endpoints[0]]) {
+      try await currentSnapshot(of: $0, inMemory: isEncrypted)
     }
     try stop.stopStore()
     let member = plan.members[0]
@@ -141,8 +139,7 @@ struct ClusterConversionRunner {
 
   /// The Nodes' directories are kept, because they may contain released volumes.
   private func deleteNodes(_ names: [String], in plan: ClusterPlan) async throws {
-    let store = try store(of: plan)
-    try await store.closingAfter {
+    try await access(to: plan).withStore { store in
       for name in names {
         try await store.commit([.deleteNode(name: name)])
         start.steps.printStep("node \(name)", "removed")

@@ -32,8 +32,7 @@ struct HostChangeRunner {
     request.forcesNewCluster = start.forcesNewCluster
     request.changesAPIAddress = start.change.apiAddress.map { $0 != membership.apiAddress } == true
     do {
-      let steps = try HostChange.steps(for: request, try observeHost(plan, membership))
-      try await perform(steps, on: plan)
+      try await perform(HostChange.steps(for: request, observeHost(plan, membership)), on: plan)
     } catch let error as HostChangeError {
       throw CommandError(error)
     }
@@ -54,9 +53,7 @@ struct HostChangeRunner {
       hosts: try HostHistory(in: directory).includingMissing(membership.servers),
       addresses: all.filter { $0 == preferredAddress } + all.filter { $0 != preferredAddress })
     observed.reserved = plan.reservedAddresses
-    observed.hasMemberData = plan.members.contains {
-      MemberDataDirectory(path: directory.dataPath(of: $0.name)).exists
-    }
+    observed.hasMemberData = plan.hasMemberData(in: directory)
     observed.addOns = AddOnHostFiles.enabledAddOns(plan, in: directory).map(\.host.addOn.name)
     for role in [HostRoles.store, .controlPlane]
     where Files.exists(Self.lastDeletedFile(of: role, membership.host, in: directory)) {
@@ -138,7 +135,7 @@ struct HostChangeRunner {
     }
   }
 
-  /// The objects of an add-on may contain the host's address.
+  /// Tells the user to update the add-ons, whose objects may contain the host's old address.
   func printAddOnAdvice(of plan: ClusterPlan) {
     for (host, _) in AddOnHostFiles.enabledAddOns(plan, in: directory) {
       printError(
@@ -147,7 +144,7 @@ struct HostChangeRunner {
     }
   }
 
-  // MARK: - The cluster's record
+  // MARK: - The host's record in the store
 
   private func requestHostUpdate(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     let response: JSONValue
@@ -174,34 +171,30 @@ struct HostChangeRunner {
   private func updateHostRecord(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     // Prefer the other members, because this host's member exits when it is removed.
     let endpoints = plan.otherEndpoints.isEmpty ? nil : plan.otherEndpoints
-    let store = HostStore(
-      try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
-    return try await store.closingAfter {
-      try await store.changeHost(to: host, in: plan, historyIn: directory, loop: loop)
+    return try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore(endpoints)
+    {
+      try await $0.changeHost(to: host, in: plan, historyIn: directory, loop: loop)
     }
   }
 
   /// Deletes or labels the Node of a server whose roles have changed. Its components are running.
   func updateNode(of plan: ClusterPlan) async throws {
     guard let host = plan.membership?.host, host.generation > 0, host.roles.isServer else { return }
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    try await store.closingAfter {
+    try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
       if !host.roles.contains(.node) {
         try await store.commit([.deleteNode(name: host.name)])
       } else if host.roles.contains(.controlPlane), start.change.roles != nil {
-        try await ControlPlaneLabel(loop: loop)
-          .add(toNode: host.name, DirectObjectClient(client: store.client))
+        try await ControlPlaneLabel(loop: loop).add(toNode: host.name, store.objects)
       }
     }
   }
 
   // MARK: - This host
 
-  /// The supervisor keeps running, because systemd would stop all pods if it exited.
+  /// Stops the outdated components, but not the supervisor: systemd would then stop all pods.
   private func stopComponents(of old: ClusterPlan, for new: ClusterPlan) async throws {
-    let (files, processes) = (
-      DerivedClusterFiles(directory: directory), try ClusterProcesses(directory: directory)
-    )
+    let files = DerivedClusterFiles(directory: directory)
+    let processes = try ClusterProcesses(directory: directory)
     let lock = try await ProcessReplacement(plan: old, directory: directory, loop: loop)
       .acquireLock()
     let currentTable = try ClusterCommandLines(old, directory: directory).table

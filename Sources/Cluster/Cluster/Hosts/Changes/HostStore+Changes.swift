@@ -36,8 +36,7 @@ extension HostStore {
     }
     if current.roles.contains(.store) { try await changeMember(of: current, to: desired) }
     if dropped.contains(.controlPlane) {
-      try await ControlPlaneLabel(loop: loop)
-        .remove(fromNode: desired.name, DirectObjectClient(client: client))
+      try await ControlPlaneLabel(loop: loop).remove(fromNode: desired.name, objects)
     }
     return try await updateHost(changedRecord)
   }
@@ -80,8 +79,7 @@ extension HostStore {
 
   /// Lists the PVCs whose volumes have a node affinity that names the node.
   func claims(onNode node: String) async throws -> [String] {
-    try await DirectObjectClient(client: client).list(.persistentVolume, in: nil).objects.compactMap
-    {
+    try await objects.list(.persistentVolume, in: nil).objects.compactMap {
       let volume = $0.json
       guard let claim = volume["spec"]?["claimRef"], volume["status"]?["phase"] == "Bound",
         volume["spec"]?["nodeAffinity"]?.text().contains(bytes: "\"\(node)\"") == true
@@ -92,7 +90,7 @@ extension HostStore {
 
   /// Lists the pods that `kubectl drain --ignore-daemonsets` would evict.
   func evictablePods(onNode node: String) async throws -> [String] {
-    try await DirectObjectClient(client: client).list(.pod, in: nil).objects.filter {
+    try await objects.list(.pod, in: nil).objects.filter {
       $0.pod?.node == node && $0.pod?.isTerminal == false && $0.meta.controller?.kind != "DaemonSet"
         && $0.meta.annotations["kubernetes.io/config.mirror"] == nil
     }.map { "\($0.meta.namespace)/\($0.meta.name)" }

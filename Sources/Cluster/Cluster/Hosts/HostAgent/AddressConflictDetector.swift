@@ -54,12 +54,9 @@ final class AddressConflictDetector: EventSource {
     let senderAddress = link.hardwareAddress
     for address in addresses {
       let target = SocketHost.v4(address.bits).octets
-      // The next tick sends another probe.
-      try? socket.send(
-        Bytes(
-          Array(
-            [broadcast, senderAddress, Self.header, request, senderAddress, zeros, target].joined())
-        ))
+      let fields = [broadcast, senderAddress, Self.header, request, senderAddress, zeros, target]
+      // A failure is ignored, because the caller repeats the probes.
+      try? socket.send(Bytes(Array(fields.joined())))
     }
   }
 

@@ -29,7 +29,7 @@ actor HostAgent: LoopActor {
   private var nextSettingsAttempt = Machine.now()
   private var lastErrors: [Job: String] = [:]
   private var standby = StandbyDecider()
-  /// The jobs that were triggered since their last run started.
+  /// The jobs that were triggered since they last started.
   private var triggeredJobs: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
     [:]
@@ -78,7 +78,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  /// A persistent failure is logged once.
+  /// Runs a job after each delay or trigger. A persistent failure is logged once.
   private func runJobRepeatedly(_ job: Job) async {
     var failingSince: Instant?
     while true {
@@ -89,7 +89,7 @@ actor HostAgent: LoopActor {
         (lastErrors[job], failingSince) = (nil, nil)
         ProcessProblems.set([], of: job.rawValue)
       } catch {
-        let reason = (error as? CommandError)?.message ?? "\(error)"
+        let reason = error.messageWithoutAdvice
         if lastErrors.updateValue(reason, forKey: job) != reason {
           logger.warn("failed to \(job.rawValue)", ["error": reason])
         }
@@ -108,7 +108,7 @@ actor HostAgent: LoopActor {
     }
   }
 
-  /// Returns the delay before the next run, or nil to wait for a trigger.
+  /// Returns the delay before the job is repeated, or nil to wait for a trigger.
   private func runJobOnce(_ job: Job, isTriggered: Bool) async throws -> Duration? {
     switch job {
     case .storeWatch:
@@ -133,9 +133,8 @@ actor HostAgent: LoopActor {
         &decision)
     case .processes:
       let plan = try ClusterPlan.existing(in: directory)
-      for name in try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
-        .updateServerLists()
-      {
+      let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
+      for name in try await replacement.updateServerLists() {
         logger.info(
           "restarted process with the current store and API server addresses", ["process": name])
       }
@@ -222,7 +221,7 @@ actor HostAgent: LoopActor {
     return .zero
   }
 
-  /// The state that the current watch has written to the host's files.
+  /// The servers and CAs that were written to the host's files since the store watch began.
   private struct SavedState {
     var servers: HostList?
     var authorities: SharedCAs?
@@ -318,8 +317,8 @@ actor HostAgent: LoopActor {
     return Self.pollInterval
   }
 
-  /// This is polled, because a host that was unreachable during its removal can no longer read the
-  /// store.
+  /// Stops this host if it was removed. It polls, because a host that was unreachable during its
+  /// removal can no longer watch the store.
   private func checkRemoval() async throws -> Duration {
     let plan = try ClusterPlan.existing(in: directory)
     if try await HostRegistration(plan: plan, directory: directory, loop: loop).isRemoved() {
@@ -354,16 +353,16 @@ actor HostAgent: LoopActor {
   /// Renews certificates and advances CA rotations. Returns the time at which more work is due.
   private func syncCertificates(at now: WallTime) async throws -> WallTime {
     let plan = try ClusterPlan.existing(in: directory)
-    let syncCertificates = HostCertificateSync(plan: plan, directory: directory, loop: loop)
-    let outcome = try await syncCertificates.run()
+    let sync = HostCertificateSync(plan: plan, directory: directory, loop: loop)
+    let outcome = try await sync.run()
     if outcome.issuedCount > 0 {
       logger.info("certificates renewed", ["count": outcome.issuedCount])
     }
     triggerJob(.settings)
     guard plan.roles.contains(.controlPlane) else { return outcome.nextDue }
-    let nextStep = try syncCertificates.nextRotationTime(hosts: rotationHosts)
+    let nextStep = try sync.nextRotationTime(hosts: rotationHosts)
     guard nextStep <= Machine.wallTime() else { return min(outcome.nextDue, nextStep) }
-    for (domain, step) in try await syncCertificates.rotateCAs([]).steps {
+    for (domain, step) in try await sync.rotateCAs([]).steps {
       logger.info(step.resultDescription, ["ca": domain.caName])
     }
     return now

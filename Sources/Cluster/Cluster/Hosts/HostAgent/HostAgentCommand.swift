@@ -10,15 +10,13 @@ extension Command {
     "keeper", summary: "Run the host agent (started by init and join)."
   ) {
     .forClusterCommand("keelson keeper")
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      do {
-        try runHostAgent(try ClusterDirectory(clusterPath(values)))
-        return 0
-      } catch {
-        printError("keeper: \((error as? CommandError)?.message ?? "\(error)")")
-        return 1
-      }
+  } runWithValues: { values in
+    do {
+      try runHostAgent(try ClusterDirectory(clusterPath(values)))
+      return 0
+    } catch {
+      printError("keeper: \(error.messageWithoutAdvice)")
+      return 1
     }
   }
 

@@ -20,7 +20,7 @@ struct APIVirtualIP {
   }
 
   var isAssigned: Bool {
-    get throws(Errno) { try linkAddress(of: address) != nil }
+    get throws(Errno) { try linkAddress() != nil }
   }
 
   func hostLink() throws(Errno) -> NetworkLink { try .findByAddress(hostAddress) }
@@ -39,14 +39,14 @@ struct APIVirtualIP {
   }
 
   func release() throws(Errno) {
-    guard let entry = try linkAddress(of: address) else { return }
+    guard let entry = try linkAddress() else { return }
     var kernel = try NetlinkSocket(.route)
     try kernel.sendRequests([NetworkLink.removeAddressRequest(entry)])
   }
 
-  private func linkAddress(of target: IPv4Address) throws(Errno) -> LinkAddress? {
+  private func linkAddress() throws(Errno) -> LinkAddress? {
     var kernel = try NetlinkSocket(.route)
-    return try kernel.addresses(.v4).first { $0.address == .v4(target) }
+    return try kernel.addresses(.v4).first { $0.address == .v4(address) }
   }
 }
 
@@ -141,7 +141,7 @@ final class VirtualIPElector {
       claim = $0.tick(isReady: isReady, others: peers, now: Machine.now())
     }
     if let claim { send(claim) }
-    // An announcement may be lost, so the first ones are sent on every tick.
+    // A gratuitous ARP packet may be lost, so the first ones are sent on every tick.
     if ticks < Self.ticksPerProbe || ticks.isMultiple(of: Self.ticksPerProbe) { syncAddress() }
     if !isReady || election.hasConflict || ticks.isMultiple(of: Self.ticksPerProbe) {
       probeAPIServer()
@@ -193,15 +193,11 @@ final class VirtualIPElector {
       }
       lastError = nil
     } catch {
-      if error != lastError {
-        if election.isHolder {
-          logger.error("failed to add the API server's virtual IP to this host", ["error": error])
-        } else {
-          logger.error(
-            "failed to remove the API server's virtual IP from this host", ["error": error])
-        }
-      }
-      lastError = error
+      guard exchange(&lastError, with: error) != error else { return }
+      logger.error(
+        election.isHolder
+          ? "failed to add the API server's virtual IP to this host"
+          : "failed to remove the API server's virtual IP from this host", ["error": error])
     }
   }
 

@@ -8,7 +8,8 @@ import JSON
 import Linux
 import Transport
 
-/// The client by which this host calls the cluster's bootstrap servers.
+/// A client for the `BootstrapServer` of the control plane hosts, which admits hosts and signs
+/// their certificates.
 struct BootstrapClient {
   let directory: ClusterDirectory
   let loop: EventLoop
@@ -63,7 +64,7 @@ struct BootstrapClient {
     return address
   }
 
-  /// Sends the `settings` call, or the `join` call if a key is given.
+  /// Requests the cluster's settings, or requests to join if `key` is given.
   func requestJoin(
     as host: Host, by token: JoinToken, key: PrivateKey?, at server: PinnedServer
   ) async throws -> JSONValue {
@@ -156,7 +157,7 @@ struct BootstrapClient {
     return leaves.count
   }
 
-  /// The notice contains no secret, so the receiver is not verified.
+  /// Does not verify the receiver, because a `RestoreNotice` contains no secret.
   func sendRestoreNotice(_ address: IPv4Address, _ body: JSONValue, _ plan: ClusterPlan)
     async throws
     -> JSONValue
@@ -186,20 +187,15 @@ struct BootstrapClient {
 
   private func hostTLS(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext {
     try PKIDirectory(cluster: directory).finishReplacement(of: LeafCertificateSpec.hostFile)
-    let credentials = TLSCredentials(
-      certificateFile: directory.certificateFile(LeafCertificateSpec.hostFile),
-      privateKeyFile: directory.privateKeyFile(LeafCertificateSpec.hostFile))
+    let credentials = directory.credentials(LeafCertificateSpec.hostFile)
     var settings = TLSSettings.client(
       credentials, trustedFile: plan.caBundlePath(.storeNodes, in: directory),
       protocols: ["http/1.1"])
     if !verifiesServer { settings.verification = .none }
-    do {
-      return try TLSContext(settings)
-    } catch {
-      throw CommandError(
-        "cannot load this host's certificates: \(error)",
-        advice: "run 'keelson reset --force' on this host, then rejoin with 'keelson join'")
-    }
+    return try CommandError.withContext(
+      "cannot load this host's certificates",
+      advice: "run 'keelson reset --force' on this host, then rejoin with 'keelson join'"
+    ) { try TLSContext(settings) }
   }
 
   func callAnyServer(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws

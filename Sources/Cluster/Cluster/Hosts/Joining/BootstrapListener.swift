@@ -24,9 +24,7 @@ final class BootstrapListener: PlainHTTPDelegate {
     let directory = bootstrapServer.directory
     let leaf = HealthEndpoint.certificate(of: try plan.requireMembership().host).name
     var settings = TLSSettings.server(
-      TLSCredentials(
-        certificateFile: directory.certificateFile(leaf),
-        privateKeyFile: directory.privateKeyFile(leaf)),
+      directory.credentials(leaf),
       trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true

@@ -19,7 +19,7 @@ enum BootstrapCall: String {
   case discover
   /// Returns the cluster's settings to a host with a token, for its preflight checks.
   case settings
-  /// Returns a record, certificates and the CAs to a host with a token.
+  /// Registers a host with a token, and returns its `Host` record, its certificates and the CAs.
   case join
   /// Issues new certificates to a host with a certificate, even an expired one. Registers a node
   /// again if a restored store does not list it.
@@ -71,7 +71,7 @@ struct BootstrapServer: Sendable {
       let rejection =
         (error as? Rejection)?.message ?? (error as? HostList.Rejection)?.message
         ?? (error as? HostChangeError)?.description
-      let reason = rejection ?? (error as? CommandError)?.message ?? "\(error)"
+      let reason = rejection ?? error.messageWithoutAdvice
       logger.warn(
         "bootstrap request failed",
         ["call": call.rawValue, "peer": request.peer.host, "error": reason])
@@ -85,8 +85,7 @@ struct BootstrapServer: Sendable {
     let peer = client.identity
     let plan = try ClusterPlan.existing(in: directory)
     let membership = try plan.requireMembership()
-    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
-    return try await store.closingAfter {
+    return try await StoreAccess(plan: plan, directory: directory, loop: loop).withStore { store in
       switch call {
       case .discover:
         return [
@@ -152,8 +151,7 @@ struct BootstrapServer: Sendable {
   )
     async throws -> JSONValue
   {
-    let seconds = try RestoreConflict(in: directory).restoreAge(at: Machine.wallTime())
-    let age: JSONValue = seconds.map { .number(JSONNumber($0)) } ?? .null
+    let age = try RestoreConflict(in: directory).restoreAge(at: Machine.wallTime()).json
     if try isRemoved(peer) {
       // Distinguish the two cases: a removed host stops permanently, but a server that was replaced
       // by a restore may have to keep running.
@@ -210,13 +208,14 @@ struct BootstrapServer: Sendable {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
       let grant = try await store.joinGrants()[token.id]
     else { throw Rejection(message: JoinTokenGrant.unknownTokenMessage) }
+    let version = body["version"]?.string ?? ""
     let validationError =
       grant.rejectionReason(to: host.roles, digest: token.secretDigest, at: Machine.wallTime())
       ?? VersionSkew.skewViolation(
-        to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
+        to: version, roles: host.roles, controlPlane: ProductVersion.text)
     if let validationError { throw Rejection(message: validationError) }
     if try ClusterPlan.existing(in: directory).network.bgp.isEnabled,
-      let validationError = VersionSkew.bgpViolation(version: body["version"]?.string ?? "")
+      let validationError = VersionSkew.bgpViolation(version: version)
     {
       throw Rejection(message: validationError)
     }
@@ -251,9 +250,8 @@ struct BootstrapServer: Sendable {
     var response = try issueCredentials(
       of: host, for: key, plan, records.hostList, records.authorities)
     response["host"] = host.json
-    response["clusterSettings"] = try records.settings?.decrypted(in: directory).limited(
-      to: host.roles
-    ).json
+    let settings = try records.settings?.decrypted(in: directory)
+    response["clusterSettings"] = settings?.limited(to: host.roles).json
     if host.roles.contains(.controlPlane) {
       response["clusterKey"] = .string(try Files.read(directory.clusterKey).text)
     }

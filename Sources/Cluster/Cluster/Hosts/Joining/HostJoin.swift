@@ -5,7 +5,7 @@ import EventLoop
 import Linux
 import StoreClient
 
-/// The steps of `StartPlan` by which a host's servers become part of a multi-host cluster.
+/// Adds this host's store member and control plane to a multi-host cluster, as `StartPlan` decides.
 struct HostJoin {
   let plan: ClusterPlan
   let directory: ClusterDirectory
@@ -23,9 +23,8 @@ struct HostJoin {
     do {
       try await store.closingAfter {
         let records = try await store.records()
-        if let step = try withCommandErrors({
-          try registration.makeRegistrationPlan(records).stepAtStart()
-        }) {
+        if let step = try withCommandErrors(registration.makeRegistrationPlan(records).stepAtStart)
+        {
           steps.printStep("cluster", try await registration.perform(step, records, store))
         }
         try await requireListedMember(in: store, servers: records.hostList.servers)
@@ -43,7 +42,7 @@ struct HostJoin {
 
   private func requireListedMember(in store: HostStore, servers: HostList) async throws {
     guard let member = plan.members.first,
-      MemberDataDirectory(path: directory.dataPath(of: member.name)).exists
+      directory.data(of: member).exists
     else { return }
     let host = try plan.requireMembership().host
     let members = try await store.memberPlan(for: host)
@@ -55,9 +54,8 @@ struct HostJoin {
   func addMember() async throws {
     let host = try plan.requireMembership().host
     let name = ClusterPlan.Member(of: host).name
-    let store = HostStore(try access.client(plan.otherEndpoints, timeout: .seconds(10)))
     var lastError = ""
-    try await store.closingAfter {
+    try await access.withStore(plan.otherEndpoints, timeout: .seconds(10)) { store in
       // The store accepts one new member at a time, and another host may be joining.
       _ = try await loop.pollUntil(within: .seconds(20), every: .milliseconds(250)) {
         CommandError(
@@ -85,20 +83,19 @@ struct HostJoin {
 
   func uploadCAs() async throws {
     guard let authorities = try SharedCAs.load(in: directory) else { return }
-    try await withStore { _ = try await $0.replace(casAtRevision: 0, with: authorities) }
+    _ = try await access.withStore { try await $0.replace(casAtRevision: 0, with: authorities) }
   }
 
   func labelNode() async throws {
     let name = try plan.requireMembership().host.name
-    try await withStore {
-      try await ControlPlaneLabel(loop: loop).add(
-        toNode: name, DirectObjectClient(client: $0.client))
+    try await access.withStore {
+      try await ControlPlaneLabel(loop: loop).add(toNode: name, $0.objects)
     }
   }
 
   func announceHost() async throws {
     let host = try plan.requireMembership().host
-    try await withStore { store in
+    try await access.withStore { store in
       _ = try await store.updateHost { records in
         try withCommandErrors {
           try RegistrationPlan.announcedRecord(of: host, in: records.hostList)
@@ -108,14 +105,10 @@ struct HostJoin {
   }
 
   func saveServers() async throws {
-    try await withStore {
+    try await access.withStore {
       try HostMembership.saveServers(try await $0.records().hostList.servers, in: directory)
     }
     steps.printStep("announced", "the other hosts can now use the servers on this host")
   }
 
-  private func withStore(_ body: (HostStore) async throws -> Void) async throws {
-    let store = HostStore(try access.client())
-    try await store.closingAfter { try await body(store) }
-  }
 }

@@ -138,14 +138,12 @@ struct HostPreflight {
   func routerProblems(_ peer: IPv4Address?) throws -> [String] {
     guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
     var kernel = try NetlinkSocket(.route)
-    var failures: [String] = []
     let needsSameSubnet = plan.network.overlay == .hostRoutes && !plan.network.bgp.isEnabled
-    if let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil {
-      failures.append(
-        "there is a router between this host and \(peer): "
-          + "run 'keelson settings set --overlay vxlan' on a control plane host")
-    }
-    return failures
+    guard let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil else { return [] }
+    return [
+      "there is a router between this host and \(peer): "
+        + "run 'keelson settings set --overlay vxlan' on a control plane host"
+    ]
   }
 
   private func controlPlaneFailures(_ membership: HostMembership) -> [String] {

@@ -12,42 +12,38 @@ extension Command {
     "init", summary: "Create a multi-host cluster, with this host as the first host."
   ) {
     .ofInit
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        let directory = try ClusterDirectory(clusterPath(values))
-        let steps = StepPrinter()
-        let start = ClusterStart(
-          directory: directory, loop: loop, options: try .empty(), steps: steps)
-        let plan: ClusterPlan
-        if values.boolean("convert") {
-          let conversion = try ClusterConversionRunner(start: start)
-          try start.preflight()
-          plan = try await conversion.run(values, holding: try start.acquireLock())
-        } else {
-          plan = try await createCluster(values, start)
-        }
-        try await IngressOption(values)?.apply(
-          in: StoreAccess(plan: plan, directory: directory, loop: loop), steps: steps)
-        let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-        if try values.roles() == .store {
-          steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s.")
-          printOutput(
-            "This host also has the role control-plane, which admits hosts and holds the CAs.")
-          printOutput(
-            "To add a member (three in all are recommended), run this on its host within 2 hours:")
-          printOutput("  " + (try await tokens.createJoinCommand(roles: .store)))
-          return 0
-        }
-        steps.printHeading("Cluster ready in \(formatSeconds(steps.elapsed)) s. To use kubectl:")
-        printOutput("  export KUBECONFIG=\(directory.kubeconfig.shellWord)")
-        printOutput("\nTo add a worker node, run this on it within 24 hours:")
-        printOutput("  " + (try await tokens.createJoinCommand(roles: .node)))
-        printOutput("To add a control plane host (three are recommended), run this within 2 hours:")
-        printOutput("  " + (try await tokens.createJoinCommand(roles: .all)))
-        return 0
-      }
+  } runAsync: { values, loop in
+    let directory = try ClusterDirectory(clusterPath(values))
+    let steps = StepPrinter()
+    let start = ClusterStart(
+      directory: directory, loop: loop, options: try .empty(), steps: steps)
+    let plan: ClusterPlan
+    if values.boolean("convert") {
+      let conversion = try ClusterConversionRunner(start: start)
+      try start.preflight()
+      plan = try await conversion.run(values, holding: try start.acquireLock())
+    } else {
+      plan = try await createCluster(values, start)
     }
+    try await IngressOption(values)?.apply(
+      in: StoreAccess(plan: plan, directory: directory, loop: loop), steps: steps)
+    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
+    if try values.roles() == .store {
+      steps.printHeading("Store ready in \(formatSeconds(steps.elapsed)) s.")
+      printOutput(
+        "This host also has the role control-plane, which admits hosts and holds the CAs.")
+      printOutput(
+        "To add a member (three in all are recommended), run this on its host within 2 hours:")
+      printOutput("  " + (try await tokens.createJoinCommand(roles: .store)))
+      return 0
+    }
+    steps.printHeading("Cluster ready in \(formatSeconds(steps.elapsed)) s. To use kubectl:")
+    printOutput("  export KUBECONFIG=\(directory.kubeconfig.shellWord)")
+    printOutput("\nTo add a worker node, run this on it within 24 hours:")
+    printOutput("  " + (try await tokens.createJoinCommand(roles: .node)))
+    printOutput("To add a control plane host (three are recommended), run this within 2 hours:")
+    printOutput("  " + (try await tokens.createJoinCommand(roles: .all)))
+    return 0
   }
 }
 

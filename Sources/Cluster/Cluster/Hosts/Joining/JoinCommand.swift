@@ -19,28 +19,24 @@ extension Command {
     flags.declareExternalAddress()
     flags.declareFirewallRules(default: "is the control plane host's setting")
     return flags
-  } run: { flags, arguments in
-    runCommand(flags, arguments, environment: environmentVariables()) { values in
-      runOnEventLoop { loop in
-        let joining = try JoinOperation(values, loop: loop)
-        let plan = try await joining.run()
-        joining.steps.printHeading(
-          "Joined the cluster in \(formatSeconds(joining.steps.elapsed)) s with the roles "
-            + "\(plan.roles).")
-        let members = plan.otherServers(with: .store).count + 1
-        if plan.roles.contains(.store), members.isMultiple(of: 2) {
-          printOutput(
-            "The store has \(members) members, which tolerate no more failures than "
-              + "\(members - 1) would. Add one more host with the store role."
-          )
-        }
-        return 0
-      }
+  } runAsync: { values, loop in
+    let joining = try JoinOperation(values, loop: loop)
+    let plan = try await joining.run()
+    joining.steps.printHeading(
+      "Joined the cluster in \(formatSeconds(joining.steps.elapsed)) s with the roles "
+        + "\(plan.roles).")
+    let members = plan.otherServers(with: .store).count + 1
+    if plan.roles.contains(.store), members.isMultiple(of: 2) {
+      printOutput(
+        "The store has \(members) members, which tolerate no more failures than "
+          + "\(members - 1) would. Add one more host with the store role."
+      )
     }
+    return 0
   }
 }
 
-/// One run of `keelson join`. The host is registered only after its preflight checks have passed.
+/// Implements `keelson join`. The host is registered only after its preflight checks have passed.
 private struct JoinOperation {
   let steps = StepPrinter()
   private let values: FlagValues

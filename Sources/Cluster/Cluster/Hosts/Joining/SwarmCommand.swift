@@ -39,17 +39,15 @@ extension Command {
     var flags = FlagSet.forClusterCommand("keelson swarm join-token", operands: "worker|manager")
     flags.declare("quiet", letter: "q", .boolean, help: "print only the token")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      guard [["worker"], ["manager"]].contains(values.operands) else {
-        throw InvalidFlagError("expected worker or manager")
-      }
-      let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-      let line = try await tokens.createJoinCommand(
-        roles: values.operands == ["worker"] ? .node : .all)
-      printOutput(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
-      return 0
+  } runOnCluster: { values, plan, directory, loop in
+    guard [["worker"], ["manager"]].contains(values.operands) else {
+      throw InvalidFlagError("expected worker or manager")
     }
+    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
+    let line = try await tokens.createJoinCommand(
+      roles: values.operands == ["worker"] ? .node : .all)
+    printOutput(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
+    return 0
   }
 
   private static func hostFlags(_ command: String, operands: String) -> FlagSet {

@@ -30,66 +30,58 @@ extension Command {
       help: "name of an existing host that the joining host replaces; the token then works only "
         + "once, and --roles defaults to that host's roles")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let time = values.isGiven("ttl") ? values.duration("ttl") : nil
-      guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
-        throw InvalidFlagError("--ttl: must be between 1s and 8760h")
-      }
-      let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-      let name = values.givenText("replace")
-      var roles = try values.roles()
-      if let name {
-        if let host = try await tokens.makeHostStore().records().allHosts(historyIn: directory)[
-          name]
-        {
-          if !values.isGiven("roles") { roles = host.roles }
-        } else {
-          printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
-        }
-      }
-      printOutput(try await tokens.createJoinCommand(roles: roles, ttl: time, replacing: name))
-      return 0
+  } runOnCluster: { values, plan, directory, loop in
+    let time = values.isGiven("ttl") ? values.duration("ttl") : nil
+    guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
+      throw InvalidFlagError("--ttl: must be between 1s and 8760h")
     }
+    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
+    let name = values.givenText("replace")
+    var roles = try values.roles()
+    if let name {
+      let hosts = try await tokens.makeHostStore().records().allHosts(historyIn: directory)
+      if let host = hosts[name] {
+        if !values.isGiven("roles") { roles = host.roles }
+      } else {
+        printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
+      }
+    }
+    printOutput(try await tokens.createJoinCommand(roles: roles, ttl: time, replacing: name))
+    return 0
   }
 
   private static let tokenList = Command(
     "list", summary: "List join tokens, without their secrets."
   ) {
     .forClusterCommand("keelson token list")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let grants = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
-        .makeHostStore()
-        .joinGrants()
-      let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
-        .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
-      printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
-      return 0
-    }
+  } runOnCluster: { _, plan, directory, loop in
+    let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
+    let grants = try await tokens.makeHostStore().joinGrants()
+    let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
+      .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
+    printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
+    return 0
   }
 
   private static let tokenDelete = Command(
     "delete", summary: "Revoke join tokens; hosts that already joined are not affected."
   ) {
     .forClusterCommand("keelson token delete", operands: "ID|TOKEN...")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      guard !values.operands.isEmpty else {
-        throw InvalidFlagError(
-          "expected one or more token IDs; run 'keelson token list' to see them")
-      }
-      let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
-      for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
-        guard try await store.removeGrant(id: id) else {
-          throw CommandError(
-            "join token \"\(id)\" not found",
-            advice: "run 'keelson token list' to see the token IDs")
-        }
-        printOutput("token \(id) deleted")
-      }
-      return 0
+  } runOnCluster: { values, plan, directory, loop in
+    guard !values.operands.isEmpty else {
+      throw InvalidFlagError(
+        "expected one or more token IDs; run 'keelson token list' to see them")
     }
+    let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
+    for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
+      guard try await store.removeGrant(id: id) else {
+        throw CommandError(
+          "join token \"\(id)\" not found",
+          advice: "run 'keelson token list' to see the token IDs")
+      }
+      printOutput("token \(id) deleted")
+    }
+    return 0
   }
 }
 
@@ -136,10 +128,8 @@ struct JoinTokenIssuer {
 
 extension JoinToken {
   init(in text: String) throws {
-    guard
-      let token = text.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
-        .last
-    else {
+    let words = text.split(whereSeparator: \.isWhitespace)
+    guard let token = words.compactMap({ JoinToken(String($0)) }).last else {
       throw CommandError(
         "cannot get a join token: 'keelson token create' on the control plane host did not print one"
       )

@@ -98,8 +98,7 @@ struct HostSettings {
   }
 
   func readAppliedSettings() throws -> AppliedSettings {
-    let stored = Files.exists(appliedFile) ? try Files.read(appliedFile) : Bytes()
-    return AppliedSettings(try? JSONValue(parsing: stored)) ?? AppliedSettings()
+    AppliedSettings(try Files.readJSON(appliedFile)) ?? AppliedSettings()
   }
 
   func record(_ applied: AppliedSettings) throws {

@@ -15,6 +15,8 @@ struct HostSettingsUpdate {
   private let logger: Logger
 
   private var local: HostSettings { HostSettings(directory: directory) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var bootstrap: BootstrapClient { BootstrapClient(directory: directory, loop: loop) }
 
   init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
     plan = try ClusterPlan.existing(in: directory)
@@ -67,13 +69,11 @@ struct HostSettingsUpdate {
   private func applySettings(updating report: inout HostAgentReport) async throws -> HostAgentReport
     .State?
   {
-    let upLock = try ClusterStart(
-      directory: directory, loop: loop, options: try .empty(), steps: StepPrinter()
-    ).acquireLock()
+    let upLock = try directory.acquireUpLock()
     guard try ClusterPlan.existing(in: directory) == plan, var settings = try await lockSettings()
     else { return nil }
-    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
-      .acquireLock()
+    let upgrade = HostUpgrade(plan: plan, directory: directory, loop: loop)
+    let lock = try await upgrade.replacement.acquireLock()
     let (applied, values) = (try local.readAppliedSettings(), try local.values(in: plan))
     let (changes, overrides) = settings.differences(with: values, inherited: applied.inherited)
     (report.settingsID, report.overrides, report.reason) = (settings.id, overrides, "")
@@ -81,16 +81,14 @@ struct HostSettingsUpdate {
     do {
       report.state = .waiting
       if changes[SettingKey.quota] != nil, !plan.members.isEmpty {
-        try await HostUpgrade(plan: plan, directory: directory, loop: loop)
-          .requireAllMembersServing()
+        try await upgrade.requireAllMembersServing()
       }
       report.state = .failed
       try await perform(applied.steps(to: settings, local: values), settings)
       report.state = .applied
       logger.info("applied the cluster settings", ["changed": changes.keys.sorted().commaSeparated])
     } catch {
-      report.reason =
-        (error as? CommandError)?.message ?? (error as? InvalidFlagError)?.message ?? "\(error)"
+      report.reason = error.messageWithoutAdvice
       logger.warn("failed to apply the cluster settings", ["error": report.reason])
     }
     try lock.unlock()
@@ -145,7 +143,7 @@ struct HostSettingsUpdate {
     }
   }
 
-  /// A scheduler reads its configuration only when it starts.
+  /// Whether the process is a scheduler whose configuration file changed after its start.
   private func readsChangedFile(_ row: ProcessTable.Row) throws -> Bool {
     guard row.arguments.contains(directory.schedulerFile) else { return false }
     return try Files.status(directory.schedulerFile).modifiedNanoseconds
@@ -157,28 +155,17 @@ struct HostSettingsUpdate {
   private func lockSettings() async throws -> ClusterSettings? {
     guard plan.roles.contains(.controlPlane) else {
       return ClusterSettings(
-        try await BootstrapClient(directory: directory, loop: loop).callAnyServer(
-          .lockSettings, [:], plan)[
-            "settings"])
+        try await bootstrap.callAnyServer(.lockSettings, [:], plan)["settings"])
     }
-    let store = try makeHostStore()
-    return try await store.closingAfter {
-      try await store.lockSettings(for: host, keyIn: directory)
-    }
+    return try await access.withStore { try await $0.lockSettings(for: host, keyIn: directory) }
   }
 
   private func save(_ report: HostAgentReport) async throws {
-    guard plan.roles.isServer else {
-      _ = try await BootstrapClient(directory: directory, loop: loop).callAnyServer(
-        .report, report.json, plan)
-      return
+    if plan.roles.isServer {
+      try await access.withStore { try await $0.save(report, of: host) }
+    } else {
+      _ = try await bootstrap.callAnyServer(.report, report.json, plan)
     }
-    let store = try makeHostStore()
-    try await store.closingAfter { try await store.save(report, of: host) }
-  }
-
-  private func makeHostStore() throws -> HostStore {
-    HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 }
 

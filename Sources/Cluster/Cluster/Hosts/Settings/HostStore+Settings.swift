@@ -29,9 +29,8 @@ struct SealedSettings: Hashable, Sendable {
   var json: JSONValue { ["id": .string(id), "sealed": .string(Base64.encode(sealed))] }
 
   func decrypted(in directory: ClusterDirectory) throws -> ClusterSettings {
-    guard
-      let text = try SymmetricKey.requireClusterKey(in: directory).open(
-        sealed, context: Self.context),
+    let key = try SymmetricKey.requireClusterKey(in: directory)
+    guard let text = key.open(sealed, context: Self.context),
       let settings = ClusterSettings(try? JSONValue(parsing: text))
     else {
       throw CommandError(

@@ -19,11 +19,9 @@ extension Command {
     "show", summary: "Show the settings, and which hosts have applied them."
   ) {
     .forClusterCommand("keelson settings show")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, directory, loop in
-      let session = try SettingsSession(plan: plan, directory: directory, loop: loop)
-      return try session.printStatus(try await session.store.records())
-    }
+  } runOnCluster: { _, plan, directory, loop in
+    let session = try SettingsSession(plan: plan, directory: directory, loop: loop)
+    return try session.printStatus(try await session.store.records())
   }
 
   private static let settingsSet = Command(
@@ -45,41 +43,35 @@ extension Command {
     flags.declare(
       "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
     return flags
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      let (changes, files) = try requestedSettings(values)
-      guard !changes.isEmpty else {
-        throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
-      }
-      return try await SettingsSession(plan: plan, directory: directory, loop: loop)
-        .updateSettings(changes, files: files, waits: !values.boolean("no-wait"))
+  } runOnCluster: { values, plan, directory, loop in
+    let (changes, files) = try requestedSettings(values)
+    guard !changes.isEmpty else {
+      throw InvalidFlagError("expected at least one setting; see 'keelson settings set --help'")
     }
+    return try await SettingsSession(plan: plan, directory: directory, loop: loop)
+      .updateSettings(changes, files: files, waits: !values.boolean("no-wait"))
   }
 
   private static let settingsUnset = Command(
     "unset", summary: "Return settings to their defaults on all hosts."
   ) {
     .forSettingsCommand("unset", operands: "SETTING...")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      guard !values.operands.isEmpty else {
-        throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
-      }
-      let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
-      return try await SettingsSession(plan: plan, directory: directory, loop: loop)
-        .updateSettings(changes, files: [:], waits: !values.boolean("no-wait"))
+  } runOnCluster: { values, plan, directory, loop in
+    guard !values.operands.isEmpty else {
+      throw InvalidFlagError("expected one or more settings, as 'keelson settings' lists them")
     }
+    let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
+    return try await SettingsSession(plan: plan, directory: directory, loop: loop)
+      .updateSettings(changes, files: [:], waits: !values.boolean("no-wait"))
   }
 
   private static let settingsRetry = Command(
     "retry", summary: "Continue an update that has stopped because a host failed."
   ) {
     .forSettingsCommand("retry")
-  } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, directory, loop in
-      try await SettingsSession(plan: plan, directory: directory, loop: loop)
-        .updateSettings([:], files: [:], waits: !values.boolean("no-wait"))
-    }
+  } runOnCluster: { values, plan, directory, loop in
+    try await SettingsSession(plan: plan, directory: directory, loop: loop)
+      .updateSettings([:], files: [:], waits: !values.boolean("no-wait"))
   }
 }
 
@@ -118,12 +110,12 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
   }
   changes[SettingKey.stubDomains] = try values.stubDomains()?.joined(separator: ",")
   var files: [String: Bytes] = [:]
-  for (flag, key) in [
+  let fileFlags = [
     ("registries", SettingKey.registries), ("scheduler-config", SettingKey.scheduler),
   ]
-  where values.isGiven(flag) {
+  for (flag, key) in fileFlags where values.isGiven(flag) {
     let path = values.text(flag)
-    do {
+    try InvalidFlagError.withContext("--\(flag) \(path)") {
       guard try Files.status(path).size <= 256 << 10 else {
         throw InvalidFlagError("the file is larger than 256 KiB")
       }
@@ -134,15 +126,12 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
         _ = try SchedulerConfiguration(file: path)
       }
       (files[key], changes[key]) = (contents, SettingKey.value(ofFile: contents))
-    } catch {
-      throw InvalidFlagError(
-        "--\(flag) \(path): \((error as? InvalidFlagError)?.message ?? "\(error)")")
     }
   }
   return (changes, files)
 }
 
-/// One run of `keelson settings` on a control plane host.
+/// Implements `keelson settings` on a control plane host.
 private struct SettingsSession {
   let plan: ClusterPlan
   let directory: ClusterDirectory

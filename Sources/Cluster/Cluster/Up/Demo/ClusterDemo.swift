@@ -44,9 +44,7 @@ struct ClusterDemo {
     var timings = Timings()
     try await awaitReadyNodes(access)
     if runtime == .containers { try buildImage() }
-    try await createDeployment(access, &timings)
-    try await scaleDeployment(access, &timings)
-    try await performRollingUpdate(access, &timings)
+    try await deployScaleAndUpdate(access, &timings)
     try await replacePod(access, &timings)
     try await killScheduler(access, &timings)
     timings += try await LeaderFailoverDemo(
@@ -93,29 +91,19 @@ struct ClusterDemo {
     DemoManifest(runtime: runtime, replicas: replicas, version: version)
   }
 
-  private func createDeployment(_ access: DirectObjectClient, _ timings: inout Timings) async throws
-  {
-    steps.printHeading("Applying a Deployment:\n\n\(manifest(replicas: 4, version: 1).text)")
-    let elapsed = try await apply(manifest(replicas: 4, version: 1), access)
-    timings.add("Deployment of 4 pods, from apply to ready", elapsed)
-    try await showPods(access)
-  }
-
-  private func scaleDeployment(_ access: DirectObjectClient, _ timings: inout Timings) async throws
-  {
-    steps.printHeading("Scaling the Deployment to 8 replicas:")
-    let elapsed = try await apply(manifest(replicas: 8, version: 1), access)
-    timings.add("scaled from 4 pods to 8", elapsed)
-    try await showPods(access)
-  }
-
-  private func performRollingUpdate(_ access: DirectObjectClient, _ timings: inout Timings)
+  private func deployScaleAndUpdate(_ access: DirectObjectClient, _ timings: inout Timings)
     async throws
   {
+    func rollOut(replicas: Int, version: Int, timedAs label: String) async throws {
+      timings.add(label, try await apply(manifest(replicas: replicas, version: version), access))
+      try await showPods(access)
+    }
+    steps.printHeading("Applying a Deployment:\n\n\(manifest(replicas: 4, version: 1).text)")
+    try await rollOut(replicas: 4, version: 1, timedAs: "Deployment of 4 pods, from apply to ready")
+    steps.printHeading("Scaling the Deployment to 8 replicas:")
+    try await rollOut(replicas: 8, version: 1, timedAs: "scaled from 4 pods to 8")
     steps.printHeading("Rolling out version 2, a quarter of the pods at a time:")
-    let elapsed = try await apply(manifest(replicas: 8, version: 2), access)
-    timings.add("rolling update of 8 pods", elapsed)
-    try await showPods(access)
+    try await rollOut(replicas: 8, version: 2, timedAs: "rolling update of 8 pods")
   }
 
   /// Applies the manifest and waits until the rollout is complete.
@@ -182,12 +170,10 @@ struct ClusterDemo {
       let before = try await pods(access)
       guard let victim = before.first else { return nil }
       let startTime = Machine.now()
-      var context = DirectObjectClient.makePlanContext()
-      let transaction = try access.registry.transaction(
-        for: Step([.delete(victim, DeleteOptions(propagation: .background))]),
-        in: ClusterView([victim]), context: &context)
+      let deletion = Step([.delete(victim, DeleteOptions(propagation: .background))])
       // The commit fails if the pod's status has changed since the list.
-      return try await access.commit(transaction) ? (victim, before, startTime) : nil
+      let isDeleted = try await access.commit(deletion, in: ClusterView([victim]))
+      return isDeleted ? (victim, before, startTime) : nil
     }
     steps.printStep("delete", "pod \(victim.meta.name)")
     let known = Set(before.map(\.meta.uid))

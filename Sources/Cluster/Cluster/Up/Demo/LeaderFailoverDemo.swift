@@ -16,8 +16,8 @@ struct LeaderFailoverDemo {
     var times = ClusterDemo.Timings()
     guard plan.members.count >= 3 else { return times }
     steps.printHeading("Killing the store's leader during writes:")
-    let view = try await ClusterStatus.read(plan, directory: directory, loop: loop)
-    guard let leader = view.leader, let process = leader.process else {
+    let status = try await ClusterStatus.read(plan, directory: directory, loop: loop)
+    guard let leader = status.leader, let process = leader.process else {
       throw CommandError(
         "cannot run the leader failover demo: the store has no leader",
         advice: "run 'keelson status' for details")

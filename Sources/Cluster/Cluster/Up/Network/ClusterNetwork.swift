@@ -35,7 +35,7 @@ struct ClusterNetwork {
     var address: IPAddress { addresses[0] }
     private var healthAddress: IPAddress { isExposed ? .v4(.loopback) : address }
 
-    /// Health and metrics use the default ports of kube-proxy and CoreDNS.
+    /// The proxy and the DNS server use the default metrics ports of kube-proxy and CoreDNS.
     var proxy: Daemon {
       Daemon(name: "\(nodes[0])-proxy", health: .init(healthAddress, port: 10_249))
     }
@@ -134,7 +134,7 @@ struct ClusterNetwork {
       return sites.isEmpty ? () : try ProxyKernelWriter.removeAllKernelState()
     }
     if try exists(), try bridge.lookUpOwner() != .anotherCluster {
-      // The rules and routes of the other sites are deleted with their namespaces.
+      // The rules and routes of the additional nodes are deleted with their namespaces.
       try ProxyKernelWriter.removeAllKernelState()
       for site in sites.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()

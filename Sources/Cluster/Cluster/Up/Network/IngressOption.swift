@@ -36,9 +36,7 @@ struct IngressOption {
       // A bare word is a valid selector, but is more likely a mistake such as "true" or a node
       // name.
       guard text.contains(where: "=(!/".contains) else { throw InvalidFlagError(expectation) }
-      do { _ = try LabelSelector(parsing: text) } catch {
-        throw InvalidFlagError("\(expectation): \(error)")
-      }
+      _ = try InvalidFlagError.withContext(expectation) { try LabelSelector(parsing: text) }
       selector = text
     }
   }
@@ -46,15 +44,12 @@ struct IngressOption {
   func apply(in store: StoreAccess, steps: StepPrinter) async throws {
     let access = DirectObjectClient(client: try store.client())
     let view = try await access.readView(of: [], below: [IngressClasses.kind.collection.prefix])
-    if let intent = try ingressClassIntent(in: view) {
-      var context = DirectObjectClient.makePlanContext()
-      let transaction = try access.registry.transaction(
-        for: Step([intent]), in: view, context: &context)
-      guard try await access.commit(transaction) else {
-        throw CommandError(
-          "cannot apply --ingress: another client changed an IngressClass at the same time",
-          advice: "run the command again")
-      }
+    if let intent = try ingressClassIntent(in: view),
+      try await !access.commit(Step([intent]), in: view)
+    {
+      throw CommandError(
+        "cannot apply --ingress: another client changed an IngressClass at the same time",
+        advice: "run the command again")
     }
     await access.client.close()
     guard let selector else { return steps.printStep("ingress", "off") }

@@ -7,7 +7,7 @@ import NodeNetworkCore
 struct NetworkOptions {
   let overlay: OverlayMode?
   let bgp: BGPFlags
-  /// The inner nil stands for `auto`.
+  /// The value of `--proxy-mode`. The inner nil stands for `auto`.
   let proxyMode: ProxyMode??
   let scheduler: IPVSScheduler?
   let enforcesPolicies: Bool?
@@ -39,7 +39,7 @@ struct NetworkOptions {
     bgp = try BGPFlags(values)
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
     scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
-    enforcesPolicies = values.isGiven("policy") ? try values.enforcesPolicies() : nil
+    enforcesPolicies = values.isGiven("policy") ? try values.isOn("policy") : nil
     addsFirewallRules = try values.addsFirewallRules()
     stubDomains = try values.stubDomains()
   }

@@ -15,7 +15,7 @@ struct NetworkPlanner {
   let earlier: ClusterPlan?
   let steps: StepPrinter
 
-  /// 10.245.0.0/16.
+  /// The pod range of a second cluster on the same host: 10.245.0.0/16.
   private static let secondClusterRange = IPv4Range(
     IPv4Address(bits: 0x0AF5_0000), prefixLength: 16)
 

@@ -44,9 +44,7 @@ struct PodNetworkCheck {
       let last = network.sites.last
     else { return nil }
     if plan.nodeSettings.usesCNIPlugins { return "not tested, because CNI plugins provide it" }
-    let lock = try Files.open(
-      directory.run + "/network-check.lock", [.write, .create], mode: 0o600)
-    try lock.lock()
+    let lock = try Files.acquireLock(directory.run + "/network-check.lock")
     defer { extendLifetime(lock) }
     var networks: [Int: TestPodNetwork] = [:]
     let result: Result<String, any Error>
@@ -149,16 +147,13 @@ struct PodNetworkCheck {
     guard plan.apiServers.isEmpty else { return nil }
     let servers = plan.otherServers(with: .controlPlane)
     let isReachable = servers.contains { host in
-      let endpoint = IPEndpoint(host.address, port: HostMembership.apiPort)
-      if case .success = Result(catching: { try TestPod.connectFromHost(to: endpoint) }) {
-        return true
-      }
-      return false
+      (try? TestPod.connectFromHost(to: IPEndpoint(host.address, port: HostMembership.apiPort)))
+        != nil
     }
     return isReachable ? nil : "this host cannot connect to any API server"
   }
 
-  /// Retries, because the proxies may not have the newest routes and endpoints yet.
+  /// Repeats a failing probe, because the proxies may not have the newest routes and endpoints yet.
   private func requireSuccess(_ probe: Probe, on node: String, timeout: Duration) async throws {
     let deadline = Machine.now() + timeout
     for attempt in 1... {
@@ -178,9 +173,7 @@ struct PodNetworkCheck {
       return "run 'keelson up --firewall-rules on', or allow the cluster's traffic in the host "
         + "firewall as described in 'keelson help firewalls'"
     }
-    if case .success(let chains) = Result(catching: NFTablesReader.unmanagedDropChains),
-      !chains.isEmpty
-    {
+    if let chains = try? NFTablesReader.unmanagedDropChains(), !chains.isEmpty {
       return
         "accept the cluster's traffic in these nftables chains, which drop packets by default: "
         + chains.joined(separator: ", ") + "; see 'keelson help firewalls'"

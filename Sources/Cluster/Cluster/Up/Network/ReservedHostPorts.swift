@@ -28,12 +28,9 @@ enum ReservedHostPorts {
     }
     json["data"] = .object(ports(of: plan, in: store.directory))
     if json != view[key]?.json {
-      var context = DirectObjectClient.makePlanContext()
       let intent: WriteIntent =
         view[key].map { .update(from: $0, to: json) } ?? .create(.configMap, json)
-      let transaction = try access.registry.transaction(
-        for: Step([intent]), in: view, context: &context)
-      guard try await access.commit(transaction) else {
+      guard try await access.commit(Step([intent]), in: view) else {
         throw CommandError(
           "cannot record this host's ports: another client changed the ConfigMap \(key.name)",
           advice: "run the command again")

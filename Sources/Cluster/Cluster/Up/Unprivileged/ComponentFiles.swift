@@ -118,7 +118,8 @@ struct ComponentFiles {
 
   // MARK: - The root directory
 
-  /// Adds the files to the private root. Returns the user-provided files that had to be copied.
+  /// Adds the files to the component's own root directory. Returns the user-provided files that had
+  /// to be copied.
   func addFiles(to root: borrowing PrivateRoot) throws -> [String] {
     var copies: [String] = []
     for path in namedInputs {
@@ -130,9 +131,7 @@ struct ComponentFiles {
         try root.addHostPath(directory, isWritable: false)
       }
     }
-    for path in [auditLog].compactMap(\.self) {
-      try root.addHostPath(Files.directory(of: path), isWritable: true)
-    }
+    if let auditLog { try root.addHostPath(Files.directory(of: auditLog), isWritable: true) }
     for path in [cluster.pki] + readDirectories { try root.addHostPath(path, isWritable: false) }
     for path in stateDirectories + stateFiles + paths(of: "upstream-netns") {
       try root.addHostPath(path, isWritable: true)

@@ -8,13 +8,11 @@ import Linux
 /// The component switches itself, so that this works under a supervisor of any version, and in a
 /// static pod.
 public enum UnprivilegedStart {
-  /// The last flag of such a command line. Its value is the cluster directory.
+  /// The last flag of an unprivileged component. Its value is the cluster directory.
   static let flag = "--unprivileged"
 
-  /// Returns the arguments with the flag, if the subcommand can run without root.
-  static func addingUnprivilegedFlag(for arguments: [String], in cluster: ClusterDirectory)
-    -> [String]
-  {
+  /// Returns the arguments with `--unprivileged`, if the subcommand can run without root.
+  static func addingFlag(to arguments: [String], in cluster: ClusterDirectory) -> [String] {
     let applies = Machine.userID == 0 && ComponentFiles(arguments, in: cluster) != nil
     return arguments + (applies ? [flag, cluster.path] : [])
   }
@@ -34,7 +32,7 @@ public enum UnprivilegedStart {
     do { root = try preparePrivateRoot(files) } catch {
       // Keep running as root, so that an upgrade does not stop a cluster whose host does not
       // support the switch. `keelson doctor` reports this.
-      logger.warn(warning, ["reason": (error as? CommandError)?.message ?? "\(error)"])
+      logger.warn(warning, ["reason": error.messageWithoutAdvice])
       return rest
     }
     for path in try files.addFiles(to: root) {

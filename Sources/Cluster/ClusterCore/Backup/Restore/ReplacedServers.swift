@@ -1,8 +1,8 @@
 public import Base
 public import JSON
 
-/// The servers from before a restore. The restored host notifies them, because a majority of the
-/// old members could otherwise return and run as a second cluster.
+/// The store and control plane hosts from before a restore. The restored host notifies them,
+/// because a majority of the old members could otherwise return and run as a second cluster.
 public struct ReplacedServers: Hashable, Sendable {
   private var hosts: [Host]
 

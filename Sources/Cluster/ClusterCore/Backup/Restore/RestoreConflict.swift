@@ -38,7 +38,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
     restored.map { (now.milliseconds - $0.milliseconds) / 1000 }
   }
 
-  // MARK: - The original
+  // MARK: - The original cluster
 
   /// Returns the time of another host's restore. A restore of unknown age counts as very old.
   public static func restoreTime(age: Int64?, now: WallTime) -> WallTime {
@@ -62,7 +62,7 @@ public struct RestoreConflict: Hashable, JSONRecord {
   /// Records the user's decision to run this host despite all earlier restores.
   public mutating func ignoreRestore(now: WallTime) { (replacedBy, lastServed) = (nil, now) }
 
-  // MARK: - Both
+  // MARK: - Both clusters
 
   /// Records that the other cluster is running. A recent record is not updated, to avoid disk
   /// writes.

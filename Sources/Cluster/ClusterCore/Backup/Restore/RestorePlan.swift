@@ -28,14 +28,14 @@ public struct RestoreObservation: Hashable, Sendable {
   public var isNewHost: Bool { existingCluster == nil || journal?.isNewHost == true }
 }
 
-/// One effect of a restore. Each can be interrupted and repeated.
+/// One action of `keelson restore`. Each can be interrupted and repeated.
 public enum RestoreStep: Hashable, Sendable {
   /// Prompts the user to confirm that the current data is replaced.
   case confirm
   /// Builds the members' new data next to their current data.
   case prepareStore
   case stopCluster
-  /// While the journal exists, `keelson up` does not start the cluster.
+  /// Records that a restore is in progress, so that `keelson up` does not start the cluster.
   case writeJournal(RestoreJournal)
   case installFiles
   /// Moves the members' current data aside, and the new data into its place.

@@ -9,7 +9,7 @@ public enum RestoreRevision {
   static let increaseMax: Int64 = 1 << 50
   /// The margin above a known revision, as in `keelson store snapshot restore`.
   static let margin: Int64 = 1_000_000_000
-  /// 2025-01-01. Counting from it keeps revisions exact in JSON clients, below 2^53.
+  /// The epoch 2025-01-01, which keeps revisions below 2^53 and so exact in JSON clients.
   private static let epochMilliseconds: Int64 = 1_735_689_600_000
 
   /// Returns the number to add to the snapshot's revision. `current` is the revision of the store

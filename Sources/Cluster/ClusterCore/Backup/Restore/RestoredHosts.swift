@@ -73,7 +73,7 @@ public struct RestoredHosts: Hashable, Sendable {
 }
 
 extension HostHistory {
-  /// Adds older information about the same cluster. It does not replace the record of any host.
+  /// Adds the removals, and the hosts whose names are not known yet. It replaces no known host.
   public mutating func addUnknownHosts(_ hosts: [Host], removed uids: Set<String> = []) {
     recordHosts(HostList(), removed: uids)
     for host in hosts where !hasHost(named: host.name) {

@@ -13,7 +13,7 @@ public struct BackupRecord: Hashable, JSONRecord {
   /// The last failure, if no backup has succeeded after it.
   public var lastFailure: Failure?
   public var lastRehearsal: RehearsalResult?
-  /// The value of `BackupSettings.isPaused`.
+  /// Whether the backup directory and S3 are unused after a restore; see `BackupSettings.isPaused`.
   public var isPaused = false
 
   public struct Success: Hashable, JSONRecord {

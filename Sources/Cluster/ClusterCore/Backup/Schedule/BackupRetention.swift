@@ -4,7 +4,7 @@ import Base
 ///
 /// The last backup with a copy of a volume never expires while later backups fail to copy it.
 public struct BackupRetention: Hashable, JSONRecord {
-  /// The newest backup at the previous decision.
+  /// The name of the backup that was the newest when retention was last applied.
   private var previous: String?
   /// For each volume that `previous` lacks, the last backup that contains it.
   private var lastCopies: [String: String] = [:]

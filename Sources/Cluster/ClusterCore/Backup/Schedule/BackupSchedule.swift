@@ -127,7 +127,7 @@ public struct BackupSchedule: Hashable, JSONRecord {
     isOutdated = false
   }
 
-  /// Whether a new backup must be rehearsed. Every backup is rehearsed until a rehearsal passes.
+  /// Whether a new backup needs a test restore. Every backup gets one until a test passes.
   public func needsRehearsal(_ settings: BackupSettings, now: WallTime) -> Bool {
     let passed = record.lastRehearsal.flatMap { $0.outcome == .passed ? $0.time : nil }
     return settings.rehearsalInterval > .zero

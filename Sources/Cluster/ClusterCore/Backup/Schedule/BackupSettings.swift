@@ -13,7 +13,7 @@ public struct BackupSettings: Hashable, Sendable {
   public var weeklyRetention = 0
   /// The minute after midnight UTC to which the backups are aligned, if any.
   public var minuteOfDay: Int?
-  /// The time between rehearsals on each host. Zero turns them off.
+  /// The time between test restores of a backup on each host. Zero turns them off.
   public var rehearsalInterval = Duration.seconds(7 * 86_400)
   public var prunesS3 = true
   /// Nil for `backups` in the cluster directory.

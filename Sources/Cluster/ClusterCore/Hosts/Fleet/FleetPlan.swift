@@ -2,7 +2,7 @@ import Base
 
 /// Compares a host's desired and observed state, and decides which changes it needs.
 public struct FleetPlan: Sendable {
-  /// Files are represented by their digests.
+  /// The observed state of one host. Files are represented by their digests.
   public struct HostState: Hashable, Sendable {
     public var program: String?
     /// The digests of the inventory's files that exist on the host.
