@@ -73,7 +73,9 @@ private struct Cipher: BackupCipher {
   }
 
   @Test(arguments: [0, 1, 4095, 4096, 4097, 8192, 140_000], [false, true])
-  func `entries of any size survive a round trip`(size: Int, isEncrypted: Bool) throws {
+  func `archive entries of any size are read back as they were written`(
+    size: Int, isEncrypted: Bool
+  ) throws {
     let (entries, cipher) = (entries(snapshotBytes: size), isEncrypted ? Cipher() : nil)
     let archive = try encode(entries, cipher: cipher)
     for pieceBytes in [7, 512, 1 << 20] {
@@ -92,7 +94,7 @@ private struct Cipher: BackupCipher {
     }
   }
 
-  @Test func `a changed byte is reported with its entry`() throws {
+  @Test func `a corrupt byte in an archive is reported with the path of its entry`() throws {
     let entries = entries(snapshotBytes: 5000)
     var archive = try encode(entries).array
     let start = try #require(archive.firstRange(of: entries["store/snapshot.db"]!.array[4096...]))
@@ -144,7 +146,7 @@ private struct Cipher: BackupCipher {
     "/etc/passwd", "cluster/../x", "cluster/run/restore.json", "cluster/pki/a/b", "volumes//x",
     "cluster/addons/registry/data/x", "volumes/a\nb", "volumes/x.part000001", "SHA256SUMS",
   ])
-  func `unsafe paths are rejected`(path: String) {
+  func `archive entries with unsafe paths are rejected`(path: String) {
     #expect(throws: BackupArchiveError.invalidPath(path)) { try encode([path: ""]) }
   }
 }

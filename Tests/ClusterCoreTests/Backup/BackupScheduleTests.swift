@@ -49,7 +49,7 @@ private func time(minutes: Int64) -> WallTime {
     #expect(backupMinutes == [0, 210, 1000, 1650, 2370])
   }
 
-  @Test mutating func `a recorded time in the future does not delay the next backup`() throws {
+  @Test mutating func `a last backup time in the future does not delay the next backup`() throws {
     succeed(at: 500_000)
     #expect(try decide(at: 10) == .backUp)
     schedule.beginAttempt(settingsRevision: 0, now: time(minutes: 500_000))

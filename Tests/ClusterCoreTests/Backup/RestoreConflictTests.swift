@@ -8,7 +8,7 @@ private func time(_ seconds: Int64) -> WallTime {
 
 @Suite struct `The original of a restored cluster` {
   @Test(arguments: [(11, 10, true), (9, 10, false), (29, 3600, false), (30, 3600, true)])
-  func `the original cluster keeps running unless it has just started`(
+  func `after a restore, the original cluster keeps running unless it has just started`(
     uptime: Int, age: Int, keepsRunning: Bool
   ) {
     var conflict = RestoreConflict()
@@ -17,7 +17,7 @@ private func time(_ seconds: Int64) -> WallTime {
     #expect(RestoreConflict(conflict.json).hasServed(since: restore) == keepsRunning)
   }
 
-  @Test func `only restores before the user's decision are ignored`() {
+  @Test func `the flag --ignore-restore applies only to earlier restores`() {
     var conflict = RestoreConflict()
     conflict.ignoreRestore(now: time(0))
     #expect(conflict.hasServed(since: time(-5)) && !conflict.hasServed(since: time(5)))
@@ -30,7 +30,7 @@ private func time(_ seconds: Int64) -> WallTime {
     #expect(conflict.hasServed(since: RestoreConflict.restoreTime(age: age, now: time(0))))
   }
 
-  @Test func `the other cluster is reported until it has stopped`() {
+  @Test func `a duplicate cluster from a restore is reported until it has stopped`() {
     var conflict = RestoreConflict()
     let address = IPv4Address(bits: 0xC000_0201)
     for second in Int64(0)...100 {

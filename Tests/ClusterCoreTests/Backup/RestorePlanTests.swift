@@ -40,7 +40,7 @@ private func later(_ seconds: Int64) -> WallTime {
     #expect(try RestorePlan.steps(for: observed).first == .prepareStore)
   }
 
-  @Test mutating func `a running cluster stops only after confirmation and preparation`() throws {
+  @Test mutating func `a restore stops the cluster only once confirmed and prepared`() throws {
     observed.existingCluster = "a"
     #expect(
       try RestorePlan.steps(for: observed).starts(with: [.confirm, .prepareStore, .stopCluster]))
@@ -110,7 +110,7 @@ private func later(_ seconds: Int64) -> WallTime {
     return host
   }
 
-  @Test func `a new host replaces all servers and gets an unused pod range`() throws {
+  @Test func `a restore on a new host replaces all servers and uses an unused pod range`() throws {
     let hosts = try RestoredHosts(new: Self.host("x", 1, .all), history: history, podRange: range)
     #expect(hosts.localHost.podRangeIndex == 255)
     #expect(hosts.history.removed == ["c1", "c2", "api"])
@@ -125,14 +125,16 @@ private func later(_ seconds: Int64) -> WallTime {
   }
 
   @Test(arguments: [("n1", 9), ("x", 4)])
-  func `a new host cannot displace a node by accident`(name: String, number: Int) {
+  func `a restore on a new host cannot take a node's name or address by accident`(
+    name: String, number: Int
+  ) {
     #expect(throws: RestoreRejection.conflict(stored["n1"]!)) {
       try RestoredHosts(
         new: Self.host(name, number, .all, uid: "new"), history: history, podRange: range)
     }
   }
 
-  @Test func `a rollback keeps all hosts, including those that joined later`() throws {
+  @Test func `a restore in place keeps all hosts, including those that joined later`() throws {
     var history = history
     history.recordHosts(HostList([Self.host("c3", 5, .all)]), removed: [])
     let hosts = try RestoredHosts(existing: stored["c1"]!, history: history, removesServers: false)

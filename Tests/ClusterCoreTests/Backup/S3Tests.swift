@@ -17,7 +17,7 @@ import Testing
   }
 
   /// The expected values are from `S3SigV4Auth` of botocore 1.45.10.
-  @Test func `signatures match those of botocore`() throws {
+  @Test func `S3 request signatures match those of botocore`() throws {
     let bucket = try #require(S3Location("s3://bucket"))
     let start =
       "AWS4-HMAC-SHA256 Credential=id/20260131/eu-west-1/s3/aws4_request, "
@@ -41,11 +41,11 @@ import Testing
   }
 
   @Test(arguments: ["s3://", "s3:///key", "s3://a b/key", "s3://bucket//a", "s3://bucket/a/../b"])
-  func `invalid URLs are rejected`(url: String) {
+  func `invalid S3 URLs are rejected`(url: String) {
     #expect(S3Location(url) == nil)
   }
 
-  @Test func `a listing has unescaped keys, and a truncated one needs a token`() throws {
+  @Test func `a listing unescapes its keys, and needs a continuation token if truncated`() throws {
     let object =
       "<Contents><Key>a&amp;b&#34;&#xFC;&x</Key><LastModified>2026-01-31T12:00:00.250Z"
       + "</LastModified><Size>7</Size></Contents><IsTruncated>true</IsTruncated>"

@@ -25,7 +25,7 @@ import Testing
     return (update.script ?? "").split(byte: "\n").map(String.init)
   }
 
-  @Test func `a table that accepts by default is not changed`() {
+  @Test func `a firewall table that accepts packets by default gets no rules`() {
     let listing = #"""
       :INPUT ACCEPT [0:0]
       -A INPUT -s 192.0.2.9/32 -j DROP
@@ -34,7 +34,7 @@ import Testing
     #expect(script(listing, rules).isEmpty)
   }
 
-  @Test func `the jump follows specific rules and precedes a final reject`() {
+  @Test func `the jump to Keelson's chain follows specific rules and precedes a final reject`() {
     let listing = """
       :FORWARD ACCEPT [0:0]
       -A FORWARD -j KEELSON-FORWARD
@@ -64,7 +64,7 @@ import Testing
     #expect(script(listing, rules).suffix(2) == ["-I FORWARD 2 -j KEELSON-FORWARD", "COMMIT"])
   }
 
-  @Test func `only external frontends are opened, before the chains of ufw`() {
+  @Test func `only external Service addresses are opened, before the chains of ufw`() {
     let listing = """
       :INPUT DROP [0:0]
       -A INPUT -j ufw-before-input

@@ -69,7 +69,8 @@ extension HealthSnapshot {
     #expect(health.store.failureTolerance == tolerance)
   }
 
-  @Test mutating func `a lost host hides its member and its node`() {
+  @Test mutating func `a lost host is reported without separate findings for its member and node`()
+  {
     snapshot.powerOff(1)
     let health = ClusterHealth(snapshot)
     #expect(snapshot.ids == ["HostUnreachable"])
@@ -147,8 +148,7 @@ extension HealthSnapshot {
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `a missing backup counts after two intervals, unless the host just started`()
-  {
+  @Test mutating func `a backup is too old after two intervals, unless its host just started`() {
     let day = Duration.seconds(86_400)
     snapshot.backups = [BackupRecord(host: "c2", interval: day, since: time(days: -2))]
     #expect(snapshot.ids == [])
@@ -203,14 +203,14 @@ extension HealthSnapshot {
     #expect(!ClusterHealth(snapshot).text.contains("hosts remove"))
   }
 
-  @Test mutating func `a hung supervisor explains a process that is not restarted`() throws {
+  @Test mutating func `a hung supervisor is reported instead of its stopped process`() throws {
     snapshot.edit(3) { ($0.hungSupervisorPID, $0.components[1].state) = (42, .notRunning) }
     snapshot.edit(3) { $0 = HostHealth($0.json) ?? $0 }
     #expect(snapshot.ids == ["SupervisorHung"])
     #expect(ClusterHealth(snapshot).findings[0].fix.hasPrefix("run 'kill -KILL 42' on n1"))
   }
 
-  @Test mutating func `raising the quota of a store does not add a control plane`() {
+  @Test mutating func `the fix for a full store-only cluster uses keelson store up`() {
     snapshot.members[0].errors = ["memberID:1 alarm:NOSPACE "]
     (snapshot.members[0].sizeBytes, snapshot.startCommand) = (100, "keelson store up")
     #expect(ClusterHealth(snapshot).text.contains("'keelson store up --quota-backend-bytes 200'"))
@@ -228,12 +228,12 @@ extension HealthSnapshot {
     #expect(ClusterHealth(snapshot).findings[0].message.contains(#"a"\  on n1"#))
   }
 
-  @Test func `a report survives encoding`() throws {
+  @Test func `a host's health report is unchanged after encoding and decoding`() throws {
     let report = try #require(snapshot.hosts[0].report)
     #expect(HostHealth(try JSONValue(parsing: Bytes(report.json.text()))) == report)
   }
 
-  @Test mutating func `no value in a report causes a crash`() throws {
+  @Test mutating func `no value in a host's health report crashes the health checks`() throws {
     let extremes: [JSONValue] = [
       .number(JSONNumber(Int64.max)), .number(JSONNumber(Int64.min)), 0, "", .null, [], [[]],
       "0000-01-01T00:00:00Z", "9999-12-31T23:59:59Z", "99999999999999999999.1", false,

@@ -8,7 +8,7 @@ private func time(_ seconds: Int) -> Instant {
 
 @Suite struct `The periodic network checks` {
   @Test(arguments: [1, 2, 4, 5, 200])
-  func `a round has at most three peers, and every pair is tested eventually`(count: Int) {
+  func `a node tests at most three peers at a time, and every peer eventually`(count: Int) {
     let others = (1..<count).map { "n\($0)" }
     var checks = NetworkChecks(node: "n1a")
     let rounds = (0..<count).map { _ in checks.peersToTest(among: others) }
@@ -29,7 +29,7 @@ private func time(_ seconds: Int) -> Instant {
   }
 
   @Test(arguments: [false, true])
-  func `an Ingress port counts only after it has worked`(hasWorked: Bool) {
+  func `an unreachable Ingress port is reported only if it has worked before`(hasWorked: Bool) {
     var checks = NetworkChecks(node: "a")
     for second in [0, 10, 20, 30] {
       let reason: String? = hasWorked && second == 0 ? nil : "lost"
@@ -40,7 +40,7 @@ private func time(_ seconds: Int) -> Instant {
 }
 
 @Suite struct `The standby of an add-on` {
-  @Test func `the first live host runs the add-on while the owner is down, and briefly after`() {
+  @Test func `the first live host runs an add-on while its host is down, and briefly after`() {
     var decisions = ["b": StandbyDecider(), "c": StandbyDecider()]
     var running: Set<String> = []
     for second in stride(from: 0, through: 200, by: 10) {

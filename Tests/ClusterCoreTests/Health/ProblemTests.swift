@@ -50,7 +50,7 @@ import Testing
     #expect(snapshot.ids == ["HostUnreachable"])
   }
 
-  @Test mutating func `an object that all nodes report is one finding, which keelson why shows`() {
+  @Test mutating func `a problem that all nodes report about one object is one finding`() {
     for index in 0..<4 { report(.servedCertificateInvalid, about: "ingress/a/b", on: index) }
     let health = ClusterHealth(snapshot)
     #expect(health.findings(about: "ingress", namespace: "a", name: "b", node: "").count == 1)
@@ -66,7 +66,7 @@ import Testing
     #expect(snapshot.ids == [])
   }
 
-  @Test mutating func `a reboot needs a spare member, and ignores a full volume`() throws {
+  @Test mutating func `a reboot is refused for lost quorum, but not for a full volume`() throws {
     let host = Host(name: "c1", address: try #require(IPv4Address("192.0.2.1")), roles: .all)
     report(.volumeFull, about: "persistentvolumeclaim/a/b", on: 0)
     let check = RebootCheck(status: ClusterHealth(snapshot).json)

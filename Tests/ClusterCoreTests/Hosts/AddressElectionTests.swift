@@ -68,7 +68,7 @@ private struct Link {
 @Suite struct `Election of the API address holder` {
   private static let seeds: Range<UInt64> = 0..<50
 
-  @Test func `the address has one holder and does not move`() {
+  @Test func `the virtual IP has one holder and does not move in a healthy cluster`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.advance(10_000)
@@ -76,7 +76,7 @@ private struct Link {
     }
   }
 
-  @Test func `the address moves once within two seconds of a host failure, and not back`() {
+  @Test func `the virtual IP moves once within two seconds of a host failure, and not back`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isUp[0] = false
@@ -88,7 +88,7 @@ private struct Link {
     }
   }
 
-  @Test func `the address stays during a short API server restart, and moves after a long one`() {
+  @Test func `the virtual IP moves after a long API server restart, but not a short one`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isReady[0] = false
@@ -101,14 +101,14 @@ private struct Link {
     }
   }
 
-  @Test func `the address does not move while no API server is ready`() {
+  @Test func `the virtual IP does not move while no API server is ready`() {
     var link = Link(seed: 1)
     link.isReady = [false, false, false]
     link.advance(10_000)
     #expect(link.holders == [0] && link.moves == 0)
   }
 
-  @Test func `the address has one holder again as soon as a partition heals`() {
+  @Test func `the virtual IP has one holder again as soon as a partition ends`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isolated = 0
@@ -120,14 +120,14 @@ private struct Link {
     }
   }
 
-  @Test func `a host that was itself stalled does not claim the address`() {
+  @Test func `a host that was itself stalled does not claim the virtual IP`() {
     let (start, own) = (Instant(nanoseconds: 0), IPv4Address(bits: 1))
     var election = VirtualIPElection(localAddress: own, isHolder: false, now: start)
     #expect(election.tick(isReady: true, others: [], now: start + .seconds(5)) == nil)
     #expect(election.tick(isReady: true, others: [], now: start + .milliseconds(5200)) != nil)
   }
 
-  @Test func `a host without quorum does not claim the address after a late tick`() {
+  @Test func `a host without quorum does not claim the virtual IP after a late timer`() {
     for delay in stride(from: 200, through: 2000, by: 50) {
       for late in 0..<10 {
         var now = Instant(nanoseconds: 0)
@@ -144,7 +144,7 @@ private struct Link {
   }
 
   @Test(arguments: [200, 550, 850])
-  func `a host whose ticks are all late still claims and releases the address`(interval: Int) {
+  func `a host whose timers are all late still claims and releases the virtual IP`(interval: Int) {
     var now = Instant(nanoseconds: 0)
     var election = VirtualIPElection(localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
     for hasOtherHolder in [false, true, false] {
@@ -159,7 +159,7 @@ private struct Link {
 
   /// A host counts as ready for 8 seconds after it has lost the store.
   @Test(arguments: [(true, true), (true, false), (false, true)])
-  func `a host without quorum releases the address and does not claim it`(
+  func `a host without quorum releases the virtual IP and does not claim it`(
     blocksInbound: Bool, blocksOutbound: Bool
   ) {
     for seed in Self.seeds.prefix(8) {
@@ -184,7 +184,7 @@ private struct Link {
     }
   }
 
-  @Test func `the address has a holder while no host has quorum`() {
+  @Test func `the virtual IP has a holder while no host has quorum`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       (link.isUp, link.isReady) = ([false, false, true], [false, false, false])

@@ -93,7 +93,7 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
     }
   }
 
-  @Test func `an interrupted role change is not undone by a plain start`() throws {
+  @Test func `an interrupted role change is not undone by keelson up without flags`() throws {
     var model = ClusterModel(.all, others: [.all, .all])
     try model.run(request(.node), stopAfter: 1)
     #expect(throws: HostChangeError.rolesChanging(.node)) { try model.steps(.init()) }
@@ -134,7 +134,8 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
   private let observed = ClusterConversion.ObservedState(
     host: host("n1", 1, .all), nodes: ["n1", "n2"])
 
-  @Test func `every conversion step leaves a complete cluster`() throws {
+  @Test func `an interrupted conversion to multiple hosts always leaves a complete cluster`() throws
+  {
     var (isStopped, hasOld, hasCopy, hasKeys, isConverted) = (false, true, false, false, false)
     for step in try ClusterConversion.steps(observed) {
       switch step {
@@ -164,7 +165,7 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
 }
 
 @Suite struct `Host revocation` {
-  @Test func `shared names are revoked once all servers have their own, even after a restore`() {
+  @Test func `shared CNs are revoked once no server depends on them, even after a restore`() {
     var (first, second) = (host("c1", 1, .all), host("c2", 2, .store))
     (first.uid, second.uid) = ("1", "2")
     let added = ["3": HostRevocation(of: host("c3", 3, .all), at: WallTime(milliseconds: 5))]

@@ -38,7 +38,7 @@ import Testing
     #expect(history.includingMissing(restored) == restored)
   }
 
-  @Test func `deleting many records or the last server does not count as a removal`() {
+  @Test func `deleting many host keys or the last server's key does not count as a removal`() {
     let server = host("c", 9, .all)
     let all = HostList([server, node(1), node(2)])
     #expect(all.host(removedIn: HostList([server, node(1)])) == node(2))

@@ -23,7 +23,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     }
   }
 
-  @Test func `assigns each host the lowest free pod range, and rejects hosts when none is left`()
+  @Test func `a joining host gets the lowest free pod range, or is rejected if none is left`()
     throws
   {
     let full = try filled(with: 4)
@@ -38,7 +38,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(try admit(host("late", 9), to: gapped).podRangeIndex == 1)
   }
 
-  @Test func `lets a host be replaced only once, with a token for that host`() throws {
+  @Test func `a host can be replaced only once, with a token for that host`() throws {
     func replace(in list: HostList, as uid: String, token name: String?) throws -> Host {
       try list.admittedRecord(
         host("h2", 3), as: uid, podRange: range, apiAddress: nil,
@@ -55,12 +55,12 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     }
   }
 
-  @Test func `lets a host repeat an interrupted join`() throws {
+  @Test func `a host can repeat an interrupted join`() throws {
     let list = try filled(with: 4)
     #expect(try admit(host("h2", 3), to: list) == list["h2"])
   }
 
-  @Test func `accepts only the name, address and roles from a joining host`() throws {
+  @Test func `a joining host chooses only its name, address and roles`() throws {
     var joiningHost = host("c", 7, .all)
     (joiningHost.uid, joiningHost.podRangeIndex) = ("chosen", 3)
     let admitted = try admit(joiningHost, to: HostList())
@@ -84,7 +84,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(rejection?.message.contains(reason) == true)
   }
 
-  @Test func `rejects the removal of the last serving host of a role`() throws {
+  @Test func `the last serving host of a role cannot be removed`() throws {
     var joining = host("joining", 4, .all)
     joining.isServing = false
     let list = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
@@ -110,7 +110,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 @Suite struct `A join token` {
   private let text = "000102.030405060708090a0b0c." + String(repeating: "ab", count: 16)
 
-  @Test func `consists of its random bytes and a prefix of the CA fingerprint`() {
+  @Test func `a join token consists of random bytes and a prefix of the CA fingerprint`() {
     let fingerprint = String(repeating: "ab", count: 32)
     let token = JoinToken(random: Bytes(Array(0..<13)), fingerprint: fingerprint)
     #expect("\(token)" == text && token.matchesPin(fingerprint: fingerprint))
@@ -119,7 +119,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
         fingerprint: String(repeating: "ab", count: 15) + "ac" + fingerprint.prefix(32)))
   }
 
-  @Test func `is parsed despite pasted whitespace and case, but not with a shorter pin`() {
+  @Test func `a join token is parsed despite whitespace and case, but not if truncated`() {
     #expect(
       JoinToken(" " + text.uppercased().replacing(".AB", with: ".\r\nAB") + "\n")?.description
         == text)
@@ -130,7 +130,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     }
   }
 
-  @Test func `grants only its roles, requires its secret, and expires`() {
+  @Test func `a join token grants only its roles, requires its secret, and expires`() {
     let grant = JoinTokenGrant(
       digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
     let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))

@@ -46,7 +46,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test(arguments: [(HostRoles.controlPlane, RegistrationPlan.Step?.some(.announce)), (.all, nil)])
-  func `only a host without a member announces itself again after a restore`(
+  func `after a restore, only a host without a store member marks itself as serving`(
     roles: HostRoles, step: RegistrationPlan.Step?
   ) {
     let localHost = record("b", 2, roles)
@@ -106,7 +106,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   private let introduced = CARotationState(
     signer: lifetime(0, 3650), successor: lifetime(2450, 6100))
 
-  @Test func `a requested promotion waits for a host that lacks the new CA`() throws {
+  @Test func `a requested switch to the new CA waits for a host that lacks that CA`() throws {
     var plan = plan(day: 2451, reported: 1)
     #expect(throws: LifecycleError.rotationPending(hosts: ["n"])) {
       try plan.steps(from: introduced, isRequested: true)
@@ -116,7 +116,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
   }
 
   @Test(arguments: [2, nil] as [Int64?])
-  func `a promotion does not wait for an up-to-date host, or one that reports no CAs`(
+  func `a switch to the new CA does not wait for hosts that have it or report no CAs`(
     reported: Int64?
   )
     throws
@@ -125,7 +125,7 @@ private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
     #expect(steps == [.promote])
   }
 
-  @Test func `an automatic promotion waits for half of the old CA's remaining validity`() {
+  @Test func `an automatic switch to the new CA waits half of the old CA's remaining validity`() {
     #expect(plan(day: 2451, reported: 2).nextStepTime(from: introduced) == time(day: 2815))
     #expect(plan(day: 2451, reported: 1).nextStepTime(from: introduced) == time(day: 3050))
   }

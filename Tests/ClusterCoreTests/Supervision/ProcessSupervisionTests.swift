@@ -96,14 +96,14 @@ private struct SimulatedSupervisor {
 }
 
 @Suite struct `The cluster supervisor` {
-  @Test func `backs off exponentially while a process cannot start`() {
+  @Test func `the supervisor backs off exponentially while a process cannot start`() {
     var host = SimulatedSupervisor(canStart: false)
     host.run(seconds: 100)
     let delays = zip(host.starts, host.starts.dropFirst()).map { ($1 - $0).milliseconds }
     #expect(delays == [0, 250, 500, 1000, 2000, 4000, 8000, 16_000, 30_000, 30_000])
   }
 
-  @Test func `restarts a process immediately after a long run or a requested exit`() {
+  @Test func `a process is restarted immediately after a long uptime or a requested exit`() {
     for (seconds, wasRequested) in [(31, false), (1, true)] {
       var host = SimulatedSupervisor()
       host.exit()
@@ -115,7 +115,7 @@ private struct SimulatedSupervisor {
     }
   }
 
-  @Test func `starts one successor, and ignores the exit of its predecessor`() {
+  @Test func `a handover starts one new process, and the exit of the old one is ignored`() {
     var host = SimulatedSupervisor()
     host.send(.successorRequested("p"), .successorRequested("p"))
     host.send(.exited("p", pid: 1, wasRequested: false))
@@ -123,7 +123,7 @@ private struct SimulatedSupervisor {
     #expect(host.starts.count == 2 && host.pid == 2)
   }
 
-  @Test func `does not restart a removed process`() {
+  @Test func `a process that is no longer supervised is not restarted`() {
     var host = SimulatedSupervisor()
     host.send(.removed("p"))
     host.exit()
@@ -131,7 +131,7 @@ private struct SimulatedSupervisor {
     #expect(host.starts.count == 1)
   }
 
-  @Test func `restarts a hung process, but not before the failure threshold`() {
+  @Test func `a hung process is restarted, but not before the failure threshold`() {
     let cases: [(SimulatedSupervisor.Behavior, LivenessCheck.Failure, Int)] = [
       (.stopped, .stopped, 80), (.deadlocked, .blocked, 80), (.spinning, .spinning, 300),
     ]
@@ -146,7 +146,7 @@ private struct SimulatedSupervisor {
     }
   }
 
-  @Test func `tolerates a slow start, but kills a process that never finishes starting`() {
+  @Test func `a slow start is tolerated, but a process that never finishes starting is killed`() {
     for (behavior, seconds) in [(SimulatedSupervisor.Behavior.spinning, 3600), (.deadlocked, 600)] {
       var host = SimulatedSupervisor(startsAs: behavior)
       host.run(seconds: seconds)
@@ -156,7 +156,7 @@ private struct SimulatedSupervisor {
     }
   }
 
-  @Test func `kills a process of an earlier release only if it is stopped`() {
+  @Test func `a process of an earlier release is killed only if a signal has stopped it`() {
     var host = SimulatedSupervisor()
     host.handlesProbes = false
     host.behavior = .deadlocked
@@ -168,7 +168,7 @@ private struct SimulatedSupervisor {
   }
 
   @Test(arguments: 0..<24 as Range<UInt64>)
-  func `kills no process during overload, suspension or a pause, and recovers from hangs`(
+  func `hung processes are killed, but none for overload, suspension or a pause`(
     seed: UInt64
   ) {
     var random = PRNG(seed: seed)

@@ -116,7 +116,7 @@ import Testing
     expectError(containing: path) { try cluster.openBackup() }
   }
 
-  @Test func `a backup directory loses only the incomplete files of its own series`() throws {
+  @Test func `opening a backup directory deletes only this host's incomplete backups`() throws {
     let series = BackupSeries(.scheduled, host: "h1", clusterID: "aa")
     let kept = [
       "notes.partial", "pre-upgrade-h1-aa-20260101T000000Z.tar.1.partial",

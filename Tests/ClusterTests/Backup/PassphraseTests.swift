@@ -44,14 +44,14 @@ import Testing
     #expect(try !opens(writtenWith: "pass\n", readWith: other))
   }
 
-  @Test func `every byte of a binary key counts`() throws {
+  @Test func `every byte of a binary key is needed to decrypt a backup`() throws {
     let key = Bytes([0xFF, 0, 0x0D, 0x80, 0x20])
     #expect(try opens(writtenWith: key, readWith: key))
     #expect(try !opens(writtenWith: key, readWith: Bytes([0xFF, 0, 0x0D, 0x81, 0x20])))
   }
 
   @Test(arguments: ["", "\n", "\r\n", "a", "a\n", "a\r", "a\r\n", "a\n\n"])
-  func `a saved secret is unchanged, whatever it ends with`(ending: String) {
+  func `a saved passphrase is unchanged, whatever bytes it ends with`(ending: String) {
     let secret = Bytes("secret" + ending)
     #expect(BackupPassphrase(secret: secret).secret == secret)
   }

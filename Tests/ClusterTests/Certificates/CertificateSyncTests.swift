@@ -70,7 +70,9 @@ import Testing
       server.covers(hostName: "kubernetes.default.svc") && server.covers(address: "10.96.0.1"))
   }
 
-  @Test func `a second run changes nothing, and is next due after two thirds of a year`() throws {
+  @Test func `a repeated sync changes no certificate, and is due after two thirds of a year`()
+    throws
+  {
     #expect(try replaced { try sync() } == [])
     let hours = try (sync().nextDue.milliseconds - Machine.wallTime().milliseconds) / 3_600_000
     #expect((5839...5840).contains(hours))
@@ -180,7 +182,7 @@ import Testing
     #expect(try leaf(name).fingerprint == (hasMovedKey ? new : old).fingerprint)
   }
 
-  @Test func `a CA from the future blocks renewals until it is replaced explicitly`() throws {
+  @Test func `a CA that is not valid yet blocks renewals until it is replaced explicitly`() throws {
     let future = WallTime(milliseconds: Machine.wallTime().milliseconds + 30 * 86_400_000)
     _ = try TrustDomainCAs(creating: .storePeers, in: files, settings: .init(), now: future)
     #expect(try replaced { expectError(containing: "replace-ca") { try sync() } } == [])

@@ -116,7 +116,8 @@ import Testing
     #expect(try flags(of: "n2", in: plan).integer("port") == 4000)
   }
 
-  @Test func `a joining server changes only the server lists of a node`() throws {
+  @Test func `a joining server changes only the server addresses in a node's command lines`() throws
+  {
     func arguments(_ servers: [Host]) throws -> [String] {
       try table(.of(.sample(5, .node), servers: servers)).rows.flatMap(\.arguments)
     }

@@ -31,7 +31,7 @@ import Testing
     }
   }
 
-  @Test func `the second format is written only for plans that older releases would misread`()
+  @Test func `format 2 is written only for plans that older releases would misread`()
     throws
   {
     func format(_ change: (inout ClusterPlan) -> Void) throws -> String? {

@@ -41,12 +41,12 @@ import Testing
     config[list]?.array?.compactMap { $0["name"]?.string } ?? []
   }
 
-  @Test func `a new file is readable only by its owner`() throws {
+  @Test func `a new kubeconfig file is readable only by its owner`() throws {
     #expect(try merge(text())["current-context"] == "keelson")
     #expect(try permissions(of: path) == 0o600)
   }
 
-  @Test func `other entries, unknown fields and the file mode are kept`() throws {
+  @Test func `merging a kubeconfig keeps other entries, unknown fields and the file mode`() throws {
     let original = text("work", port: 1, ca: "w") + "extensions: [{name: a, extension: {b: '1'}}]\n"
     try write(original, to: path)
     try Files.setMode(path, 0o640)
@@ -83,13 +83,13 @@ import Testing
   }
 
   @Test(arguments: ["", "# comment\n", "clusters: null\ncontexts: null\nusers: null\n"])
-  func `an empty file or null lists are accepted`(contents: String) throws {
+  func `an empty kubeconfig, or one with null lists, is accepted`(contents: String) throws {
     try write(contents, to: path)
     #expect(names("clusters", in: try merge(text())) == ["keelson"])
   }
 
   @Test(arguments: ["a: [", "- a\n", "text\n", "kind: Pod\n", "users: {}\n", "a: 1\n---\nb: 2\n"])
-  func `an invalid file is left unchanged`(contents: String) throws {
+  func `an invalid kubeconfig file is left unchanged`(contents: String) throws {
     try write(contents, to: path)
     expectError(containing: "cannot merge into \(path)") {
       try KubeconfigFile(path: path).requireReadable()
