@@ -20,9 +20,7 @@ extension Command {
     S3Flags.declare(in: &flags)
     return flags
   } runAsync: { values, loop in
-    guard values.operands.count <= 1 else {
-      throw InvalidFlagError("expected at most one file")
-    }
+    guard values.operands.count <= 1 else { throw InvalidFlagError("expected at most one file") }
     let steps = StepPrinter()
     if values.boolean("verify") {
       guard let path = values.operands.first else {

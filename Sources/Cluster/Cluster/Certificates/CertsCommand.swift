@@ -56,14 +56,12 @@ extension Command {
     let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
       .rotateCAs(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
     printSteps(outcome)
-    let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(
-      \.step)
+    let steps = outcome.steps.filter { $0.domain == plan.effectiveDomain(for: .api) }.map(\.step)
     if steps.contains(.introduce) {
       printOutput("Update every copy of the kubeconfig, then run this command again.")
     } else if steps.contains(.promote) {
       printOutput("Update every copy of the kubeconfig, and reissue user certificates.")
-      printOutput(
-        "Then run this command again to reject all certificates signed by the old CA.")
+      printOutput("Then run this command again to reject all certificates signed by the old CA.")
     }
     return 0
   }

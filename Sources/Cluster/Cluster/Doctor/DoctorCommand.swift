@@ -28,8 +28,7 @@ extension Command {
         await ProductionChecks(store: store).run(into: &report)
       }
     } else {
-      report.addResults(
-        "cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
+      report.addResults("cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
     }
     printOutput("\n" + report.summary)
     return report.failureCount == 0 ? 0 : 1

@@ -24,8 +24,7 @@ extension Command {
     return flags
   } runAsync: { values, loop in
     guard let file = values.operands.first else {
-      throw InvalidFlagError(
-        "expected an inventory file; see 'keelson help fleet' for an example")
+      throw InvalidFlagError("expected an inventory file; see 'keelson help fleet' for an example")
     }
     try await FleetReboot(
       hosts: try FleetReconciler(inventory: file).hosts,

@@ -66,8 +66,7 @@ extension Command {
     if values.boolean("ignore-restore") { try directory.ignoreRestoreConflict() }
     try await ServerReconnection(directory: directory, loop: loop).run(values, start: &start)
     let plan = try await start.run()
-    try await ingress?.apply(
-      in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
+    try await ingress?.apply(in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
     if let userKubeconfig {
       let kubeconfig = try directory.withFilesLocked {
         try Kubeconfig.makeSelfContained(plan, directory: directory)

@@ -96,9 +96,7 @@ extension ClusterHealth {
     let uptime = snapshot.hosts.filter { host in scheduledBackups.contains { $0.host == host.name }
     }
     .compactMap { $0.report?.uptimeSeconds }.max()
-    guard (missing - 60) / 2 > interval, uptime ?? .max > 600 else {
-      return failures
-    }
+    guard (missing - 60) / 2 > interval, uptime ?? .max > 600 else { return failures }
     return failures + [
       HealthFinding(
         .backupTooOld,

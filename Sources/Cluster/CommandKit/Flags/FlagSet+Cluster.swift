@@ -4,8 +4,7 @@ import EventLoop
 extension FlagSet {
   public static func forClusterCommand(_ command: String, operands: String = "") -> FlagSet {
     var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
-    flags.declare(
-      "dir", .text, help: "cluster directory (default \(ClusterDirectory.defaultPath))")
+    flags.declare("dir", .text, help: "cluster directory (default \(ClusterDirectory.defaultPath))")
     return flags
   }
 }

@@ -17,8 +17,7 @@ extension Command {
     runAddOnProcess("marathon", values) { client, loop, logger in
       let server = MarathonServer(
         defaultImage: values.text("image"), client: client, loop: loop, logger: logger)
-      return try values.makeAddOnServer(
-        serving: server, client: client, loop: loop, logger: logger)
+      return try values.makeAddOnServer(serving: server, client: client, loop: loop, logger: logger)
     }
   }
 }

@@ -14,10 +14,8 @@ extension Command {
     return flags
   } runWithValues: { values in
     runAddOnProcess("offers", values) { client, loop, logger in
-      let server = OffersServer(
-        defaultImage: values.text("image"), client: client, logger: logger)
-      return try values.makeAddOnServer(
-        serving: server, client: client, loop: loop, logger: logger)
+      let server = OffersServer(defaultImage: values.text("image"), client: client, logger: logger)
+      return try values.makeAddOnServer(serving: server, client: client, loop: loop, logger: logger)
     }
   }
 }

@@ -246,8 +246,7 @@ private func serve(
     configuration.dashboard = try DashboardServer(values, store: client, loop: loop)
     let server = try APIServer(
       configuration, client: client, workers: try WorkerPool(), loop: loop, logger: logger)
-    logger.info(
-      "apiserver started", ["address": server.address, "pid": Machine.processID])
+    logger.info("apiserver started", ["address": server.address, "pid": Machine.processID])
     shutdown.stop = server.stop
     server.start()
     loop.run()

@@ -59,8 +59,7 @@ struct ComponentCommand: Sendable {
       "cold-standby", .boolean,
       help: "load no objects until this instance wins a leader election; this saves CPU and "
         + "memory, but a failover takes longer")
-    flags.declare(
-      "host", .text, help: "host name that identifies this instance in leader election")
+    flags.declare("host", .text, help: "host name that identifies this instance in leader election")
     flags.declare(
       "lease-file", .text,
       help: "file that stores the leader election lease ID, so that a process restarted after a "

@@ -14,9 +14,7 @@ extension Command {
   } runOnCluster: { values, plan, directory, loop in
     let claims = try ClaimName.parse(values.operands)
     guard !claims.isEmpty else { throw InvalidFlagError("expected a PVC, as NAMESPACE/NAME") }
-    guard let node = values.givenText("node") else {
-      throw InvalidFlagError("--node is required")
-    }
+    guard let node = values.givenText("node") else { throw InvalidFlagError("--node is required") }
     try plan.requireControlPlane()
     let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let steps = StepPrinter()

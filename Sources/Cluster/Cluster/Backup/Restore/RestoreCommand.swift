@@ -9,8 +9,7 @@ extension Command {
     operands: .files
   ) {
     var flags = FlagSet.forClusterCommand("keelson restore", operands: "FILE | s3://BUCKET/KEY")
-    flags.declare(
-      "passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
+    flags.declare("passphrase-file", .text, help: "file with the passphrase of an encrypted backup")
     flags.declare(
       "yes", letter: "y", .boolean,
       help: "replace the data of the cluster or of a PVC without asking for confirmation")

@@ -67,8 +67,7 @@ extension Command {
     .forClusterCommand("keelson backups run")
   } runOnCluster: { _, plan, directory, loop in
     try plan.requireControlPlane()
-    let backup = ScheduledBackup(
-      plan: plan, directory: directory, loop: loop, steps: StepPrinter())
+    let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: StepPrinter())
     if let success = try await backup.run(isForced: true) {
       printOutput(
         "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")

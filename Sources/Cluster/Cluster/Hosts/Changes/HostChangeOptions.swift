@@ -11,8 +11,7 @@ struct HostChangeOptions {
   var apiAddress: IPv4Address??
 
   static func declare(in flags: inout FlagSet) {
-    flags.declare(
-      "address", .text, help: "new IPv4 address of this host in a multi-host cluster")
+    flags.declare("address", .text, help: "new IPv4 address of this host in a multi-host cluster")
     flags.declare(
       "api-address", .text,
       help: "new virtual IP of the API server in a multi-host cluster, or \"none\"")

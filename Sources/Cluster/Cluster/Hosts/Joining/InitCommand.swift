@@ -15,8 +15,7 @@ extension Command {
   } runAsync: { values, loop in
     let directory = try ClusterDirectory(clusterPath(values))
     let steps = StepPrinter()
-    let start = ClusterStart(
-      directory: directory, loop: loop, options: try .empty(), steps: steps)
+    let start = ClusterStart(directory: directory, loop: loop, options: try .empty(), steps: steps)
     let plan: ClusterPlan
     if values.boolean("convert") {
       let conversion = try ClusterConversionRunner(start: start)

@@ -69,8 +69,7 @@ extension Command {
     .forClusterCommand("keelson token delete", operands: "ID|TOKEN...")
   } runOnCluster: { values, plan, directory, loop in
     guard !values.operands.isEmpty else {
-      throw InvalidFlagError(
-        "expected one or more token IDs; run 'keelson token list' to see them")
+      throw InvalidFlagError("expected one or more token IDs; run 'keelson token list' to see them")
     }
     let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).makeHostStore()
     for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {

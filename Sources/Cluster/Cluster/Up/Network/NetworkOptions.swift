@@ -27,8 +27,7 @@ struct NetworkOptions {
     flags.declare(
       "ipvs-scheduler", .text,
       help: "IPVS load-balancing algorithm for Services (default wrr, weighted round robin)")
-    flags.declare(
-      "policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
+    flags.declare("policy", .text, help: "enforce NetworkPolicies: on or off (default on)")
     flags.declareFirewallRules(default: "on")
     flags.declareStubDomains()
   }
