@@ -54,6 +54,14 @@ public func runOnEventLoop(_ body: sending @escaping (EventLoop) async throws ->
   }
 }
 
+/// Parses the flags, runs `body` on a new event loop, and returns the exit code.
+public func runAsyncCommand(
+  _ flags: FlagSet, _ arguments: [String],
+  _ body: @escaping @Sendable (FlagValues, EventLoop) async throws -> Int32
+) -> Int32 {
+  runCommand(flags, arguments) { values in runOnEventLoop { try await body(values, $0) } }
+}
+
 extension Command {
   /// Creates a command that receives its flag values from the arguments and the environment.
   public init(
