@@ -76,14 +76,14 @@ struct RestoreNotice {
 
 extension ReplacedServers {
   init(in directory: ClusterDirectory) throws {
-    self.init(try? JSONValue(parsing: Files.read(Self.path(in: directory))))
+    self.init(try Files.readJSON(Self.path(in: directory)))
   }
 
   func save(in directory: ClusterDirectory) throws {
     try Files.update(Self.path(in: directory), to: Bytes(json.text(.indented) + "\n"))
   }
 
-  private static func path(in directory: ClusterDirectory) -> String {
+  static func path(in directory: ClusterDirectory) -> String {
     directory.run + "/replaced-servers.json"
   }
 }

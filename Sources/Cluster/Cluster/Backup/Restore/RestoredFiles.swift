@@ -68,7 +68,7 @@ extension ClusterDirectory {
   var restoreJournalFile: String { run + "/restore.json" }
 
   func readRestoreJournal() throws -> RestoreJournal? {
-    RestoreJournal(try? JSONValue(parsing: Files.read(restoreJournalFile)))
+    RestoreJournal(try Files.readJSON(restoreJournalFile))
   }
 
   /// Throws if a restore was interrupted, because the store may then be empty or incomplete.
