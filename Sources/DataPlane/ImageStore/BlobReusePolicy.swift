@@ -29,7 +29,7 @@ struct BlobReusePolicy {
 
   /// The path of the partial download. A download that used a pull secret can only be resumed for
   /// the same repository.
-  var draftPath: String { route.secret == nil ? stem : stem + "-" + repository }
+  var partialPath: String { route.secret == nil ? stem : stem + "-" + repository }
 
   /// Whether the blob is cached and this pull may use it.
   func isReusable() throws(ImageError) -> Bool {

@@ -3,8 +3,7 @@ import Cryptography
 import ImageStoreCore
 import Linux
 
-// Files are read, unpacked and hashed in chunks, so that memory use does not grow with a layer's
-// size.
+// Files are read, unpacked and hashed in chunks, so that memory use is independent of layer size.
 
 extension FileDescriptor {
   static let chunkBytes = 64 << 10

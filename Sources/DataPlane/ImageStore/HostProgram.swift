@@ -8,8 +8,7 @@ struct HostProgram {
 
   static let defaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-  /// Finds the program by name or path. `package` is the Debian package to suggest if it is
-  /// missing.
+  /// Finds the program by name or path. If it is missing, the error suggests the Debian `package`.
   init(_ name: String, package: String? = nil) throws(ImageError) {
     let directories = (Machine.environmentValue("PATH") ?? "") + ":" + Self.defaultSearchPath
     guard let found = Process.findExecutable(name, path: directories) else {

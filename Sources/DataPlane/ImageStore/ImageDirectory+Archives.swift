@@ -4,8 +4,7 @@ import Linux
 
 extension ImageDirectory {
   /// Imports the images of an OCI or `docker save` archive, which may be compressed. If `file` is
-  /// nil, reads standard input. `name` overrides the names in an archive that contains a single
-  /// image.
+  /// nil, reads standard input. `name` overrides the names in an archive with a single image.
   public func importArchive(
     _ file: String?, as name: ImageReference?, observer: @escaping LayerProgress.Observer
   ) throws(ImageError) -> [StoredImage] {

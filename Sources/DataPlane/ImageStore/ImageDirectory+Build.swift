@@ -4,8 +4,7 @@ import Linux
 
 extension ImageDirectory {
   /// Builds an image from host programs, given by name or path, and their libraries. The image's
-  /// command is the first program, or `sh` if that is busybox. Identical files produce an identical
-  /// image.
+  /// command is the first program, or `sh` if that is busybox. The build is reproducible.
   @discardableResult
   public func buildImage(
     _ name: ImageReference, fromHost programs: [String]
@@ -14,9 +13,9 @@ extension ImageDirectory {
     return try withWorkspace(to: "build the image") { workspace in
       var tree = HostImageFileTree()
       for program in programs { try tree.add(HostProgram(program)) }
-      let draft = try PartialBlob(workspace.uniquePath())
-      try tree.writeTar(to: TarOutput(write: draft.append))
-      let layer = try workspace.storeBlob(draft)
+      let partialBlob = try PartialBlob(workspace.uniquePath())
+      try tree.writeTar(to: TarOutput(write: partialBlob.append))
+      let layer = try workspace.storeBlob(partialBlob)
       let first = TarPath(programs[0]).name.text
       let configuration = ImageConfiguration(
         diffID: layer.digest, command: [first == HostImageFileTree.busybox ? "sh" : first],

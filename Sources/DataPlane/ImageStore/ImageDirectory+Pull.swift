@@ -31,10 +31,10 @@ extension ImageDirectory {
   private func resolveManifest(
     _ name: ImageReference, at registry: RegistrySession, _ workspace: ImageWorkspace
   ) throws -> BlobDescriptor {
-    let draft = try PartialBlob(workspace.uniquePath())
+    let partialBlob = try PartialBlob(workspace.uniquePath())
     let reportedDigest = try registry.fetch(
-      .manifest(name.version), into: draft, bytesMax: Int64(BlobDescriptor.documentBytesMax))
-    let topLevel = try workspace.storeBlob(draft)
+      .manifest(name.version), into: partialBlob, bytesMax: Int64(BlobDescriptor.documentBytesMax))
+    let topLevel = try workspace.storeBlob(partialBlob)
     try BlobReusePolicy(to: topLevel.digest, in: self, on: registry.route).recordDownload()
     // Parse first, because a schema 1 manifest never matches the digest that the registry reports.
     _ = try ImageManifest.parse(readDocument(topLevel.digest), for: .host)

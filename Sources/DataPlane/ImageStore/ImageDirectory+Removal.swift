@@ -6,9 +6,8 @@ extension ImageDirectory {
   /// How long the downloads of a failed pull are kept for the next attempt.
   private static let leftoverAgeMax = Duration.seconds(3600)
 
-  /// Removes a tag or an image (see `ImageCatalog.remove`), and the layers that no other image
-  /// needs. If the image is in use, `describe` converts the holder's directory to a name for the
-  /// error message.
+  /// Removes a tag or an image, and the layers that no other image needs. If a pod uses the image,
+  /// `describe` converts that pod's directory to a name for the error message.
   public func removeTagOrImage(_ name: String, describe: (String) -> String) throws(ImageError) {
     guard try !readCatalog().images.isEmpty else { throw .unknownImage(name) }
     try withImageErrors(to: "remove \(name)") {
@@ -89,15 +88,15 @@ extension ImageDirectory {
           found.claims.formUnion(claims.split(byte: "\n").map(String.init))
         }
       } catch {
-        // The workspace has no claims yet, or is being removed.
+        // The workspace has no `claims` file yet, or is being removed.
         guard error == .notFound else { throw error }
       }
     }
     return found
   }
 
-  /// Returns one holder for each image in use, and removes the holds of holders that no longer
-  /// exist. The caller must hold the lock.
+  /// Returns the directory of one pod for each image in use, and removes the links in `holds` whose
+  /// pod directory no longer exists. The caller must hold the lock.
   private func pruneAndListHolders() throws -> [ContentDigest: String] {
     var holders: [ContentDigest: String] = [:]
     for name in try Files.list(holds) {

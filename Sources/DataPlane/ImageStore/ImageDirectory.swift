@@ -2,8 +2,7 @@ import Base
 public import ImageStoreCore
 import Linux
 
-/// The on-disk image store of a host, shared by any number of processes and threads. All calls
-/// block.
+/// A host's on-disk image store, shared by any number of processes and threads. All calls block.
 ///
 ///     catalog.json       the complete images; replaced last, after everything else is durable
 ///     blobs/<digest>     manifests, configurations and compressed layers, all verified
@@ -40,18 +39,15 @@ public struct ImageDirectory: Sendable {
   func metadataLayerPath(_ id: ContentDigest) -> String { metadata + "/" + id.hex }
 
   public func readCatalog() throws(ImageError) -> ImageCatalog {
-    guard
-      let bytes = try withImageErrors(
-        to: "read the list of local images", { try Files.readIfPresent(catalogFile) })
-    else { return ImageCatalog() }
+    func read(_ file: String) throws(ImageError) -> Bytes? {
+      try withImageErrors(to: "read the list of local images") { try Files.readIfPresent(file) }
+    }
+    guard let bytes = try read(catalogFile) else { return ImageCatalog() }
     do throws(ImageError) {
       return try ImageCatalog(bytes, file: catalogFile)
     } catch {
       // The spare file holds a copy of the last catalog that was written.
-      let spare = try withImageErrors(to: "read the list of local images") {
-        try Files.readIfPresent(catalogFile + ".spare")
-      }
-      return try ImageCatalog(spare ?? bytes, file: catalogFile)
+      return try ImageCatalog(read(catalogFile + ".spare") ?? bytes, file: catalogFile)
     }
   }
 
@@ -115,8 +111,7 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Replaces the catalog file. Removing an image must work on a full disk, so the new catalog is
-  /// written to a preallocated spare file, and a new spare file reuses the space of the old
-  /// catalog.
+  /// written to a preallocated spare file, and the next spare file reuses the old catalog's space.
   private func writeCatalog(_ catalog: Bytes) throws(Errno) {
     let spare = catalogFile + ".spare"
     try Files.syncDirectory(blobs)

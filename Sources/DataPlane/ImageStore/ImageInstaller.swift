@@ -35,9 +35,9 @@ struct ImageInstaller: Sendable {
     return image
   }
 
-  private func fetchPlatformManifest(from topLevel: BlobDescriptor) throws -> (
-    ContentDigest, ImageManifest
-  ) {
+  private func fetchPlatformManifest(from topLevel: BlobDescriptor) throws
+    -> (ContentDigest, ImageManifest)
+  {
     var blob = topLevel
     for _ in 0...Self.indexDepthMax {
       switch try ImageManifest.parse(
@@ -90,21 +90,22 @@ struct ImageInstaller: Sendable {
     }
     let access = BlobReusePolicy(to: blob.digest, in: directory, on: registry.route)
     if try access.isReusable() { return }
-    let draft = try PartialBlob(access.draftPath)
+    let partialBlob = try PartialBlob(access.partialPath)
     // Another pull may have fetched the blob while this one waited for the temporary file.
     if try access.isReusable() { return }
-    try draft.resumeFromExistingContent()
+    try partialBlob.resumeFromExistingContent()
     while true {
-      let resumedBytes = draft.sizeBytes
+      let resumedBytes = partialBlob.sizeBytes
       if resumedBytes < blob.sizeBytes {
-        try registry.fetch(resource, into: draft, bytesMax: blob.sizeBytes, progress: progress)
+        try registry.fetch(
+          resource, into: partialBlob, bytesMax: blob.sizeBytes, progress: progress)
       }
-      let actual = draft.finish()
+      let actual = partialBlob.finish()
       if actual == blob {
         try access.recordDownload()
-        return try draft.publish(as: target)
+        return try partialBlob.publish(as: target)
       }
-      try draft.reset()
+      try partialBlob.reset()
       // Start again: the bad data may come from another endpoint or from a power failure.
       if resumedBytes > 0 { continue }
       throw actual.sizeBytes == blob.sizeBytes

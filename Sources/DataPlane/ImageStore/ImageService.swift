@@ -16,8 +16,7 @@ public final class ImageService {
   /// A separate pool, so that the lookup of a local image never waits for a pull.
   private let lookupPool: WorkerPool
   private let pullPool: WorkerPool
-  /// The pool for garbage collection. It has one thread, so a collection finishes only after all
-  /// earlier ones.
+  /// One thread, so that a garbage collection finishes only after all earlier ones.
   private let garbageCollectionPool: WorkerPool
   /// The pulls in progress. Requests with the same normalized name and secrets share one pull.
   private var pulls: [PullKey: [ImageRequester]] = [:]
@@ -83,7 +82,7 @@ public final class ImageService {
     }
   }
 
-  /// Frees disk space if usage is above the threshold; see `ImageCatalog.evict`.
+  /// Frees disk space if usage is above the threshold; see `ImageCatalog.evictLeastRecentlyUsed`.
   public func collectGarbage() {
     guard !isCollecting else { return }
     isCollecting = true
@@ -122,8 +121,7 @@ public final class ImageService {
     }
   }
 
-  /// Suppresses the callbacks of all work in progress. The process may exit before that work
-  /// finishes.
+  /// Suppresses the callbacks of all work in progress. The process may exit without waiting for it.
   public func close() {
     isClosed = true
     pulls = [:]
@@ -173,7 +171,7 @@ public final class ImageService {
     }
   }
 
-  /// Holds the chosen image for the client. A failure goes to the client, and `then` does not run.
+  /// Protects the chosen image from removal. A failure goes to the client, and `then` does not run.
   private func holdImage(
     for client: ImageRequester, _ choose: @escaping @Sendable (ImageCatalog) -> StoredImage?,
     then: @escaping (LocalImage?) -> Void

@@ -5,8 +5,7 @@ import Linux
 /// The temporary directory of one pull, load, build or save. Its `claims` file lists the blobs and
 /// layers that must not be garbage collected, even if they are not in the catalog.
 ///
-/// The directory is locked while its owner is running. Garbage collection removes unlocked
-/// workspaces.
+/// The directory is locked while the operation runs. Garbage collection removes unlocked ones.
 final class ImageWorkspace: Sendable {
   let directory: ImageDirectory
   private let path: String
@@ -41,19 +40,19 @@ final class ImageWorkspace: Sendable {
   }
 
   /// Stores a temporary file as a blob, under the digest of its content.
-  func storeBlob(_ draft: PartialBlob) throws -> BlobDescriptor {
-    let blob = draft.finish()
+  func storeBlob(_ partialBlob: PartialBlob) throws -> BlobDescriptor {
+    let blob = partialBlob.finish()
     try protectFromCollection([blob.digest])
     if !Files.exists(directory.blobPath(blob.digest)) {
-      try draft.publish(as: directory.blobPath(blob.digest))
+      try partialBlob.publish(as: directory.blobPath(blob.digest))
     }
     return blob
   }
 
   func storeBlob(_ bytes: Bytes) throws -> BlobDescriptor {
-    let draft = try PartialBlob(uniquePath())
-    try draft.append(bytes)
-    return try storeBlob(draft)
+    let partialBlob = try PartialBlob(uniquePath())
+    try partialBlob.append(bytes)
+    return try storeBlob(partialBlob)
   }
 
   /// Stores an OCI manifest that refers to already stored blobs.

@@ -11,7 +11,7 @@ struct LayerInstallation: Sendable {
 
   private var store: ImageDirectory { workspace.directory }
 
-  /// The workspace must have claimed the contents of the image.
+  /// The workspace must already protect the image's contents from garbage collection.
   init(of image: StoredImage, in workspace: ImageWorkspace) throws {
     self.image = image
     self.workspace = workspace

@@ -11,7 +11,7 @@ struct LoadedArchive {
 
   init(_ path: String, into workspace: ImageWorkspace) throws {
     self.workspace = workspace
-    var current: (path: TarPath, draft: PartialBlob)?
+    var current: (path: TarPath, partialBlob: PartialBlob)?
     _ = try Files.open(path, .read).readTar { event in
       switch event {
       case .begin(let entry):
@@ -23,12 +23,14 @@ struct LoadedArchive {
         case .hardLink(let target): links[entry.path] = target
         case .directory, .characterDevice, .blockDevice, .fifo: break
         }
-      case .contents(let part): try current?.draft.append(part)
+      case .contents(let part): try current?.partialBlob.append(part)
       case .hole:
         throw Self.malformedArchiveError(
           "it contains a sparse file; create it without the tar option --sparse")
       case .end:
-        if let (path, draft) = current.take() { files[path] = try workspace.storeBlob(draft) }
+        if let (path, partialBlob) = current.take() {
+          files[path] = try workspace.storeBlob(partialBlob)
+        }
       }
     }
   }

@@ -10,7 +10,7 @@ final class PartialBlob {
   private let file: FileDescriptor
   private var hash = Digest(.sha256)
 
-  /// Opens and locks the file. Blocks while another writer has a draft at this path.
+  /// Opens and locks the file. Blocks while another writer has locked it.
   init(_ path: String) throws(Errno) {
     let file = try Files.open(path, [.read, .write, .create])
     try file.lock()
@@ -30,7 +30,7 @@ final class PartialBlob {
     (sizeBytes, hash) = (0, Digest(.sha256))
   }
 
-  /// Finishes writing. The draft must then be published or reset.
+  /// Finishes writing. The blob must then be published or reset.
   func finish() -> BlobDescriptor {
     BlobDescriptor(digest: ContentDigest(sha256: hash.finish()), sizeBytes: sizeBytes)
   }

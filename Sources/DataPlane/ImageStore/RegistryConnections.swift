@@ -26,8 +26,7 @@ public final class RegistryConnections: Sendable {
     public let connection: BlockingHTTPConnection
   }
 
-  /// The maximum number of idle connections. It is limited because redirects can point to any
-  /// number of hosts.
+  /// The limit on idle connections, because redirects can point to any number of hosts.
   private static let idleCountMax = 16
 
   init(to endpoint: RegistryEndpoint, settings: RegistrySettings) {

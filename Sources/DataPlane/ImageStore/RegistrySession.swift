@@ -6,8 +6,8 @@ import ImageStoreCore
 import Linux
 import Transport
 
-/// Performs the fetches of one pull on one route. Fetches may run concurrently, and share the
-/// access token and the connections.
+/// Fetches the parts of one image from one registry endpoint, with one credential. Fetches may run
+/// concurrently, and share the access token and the connections.
 final class RegistrySession: Sendable {
   let route: PullPlan.EndpointWithCredential
   private let settings: RegistrySettings
@@ -32,17 +32,17 @@ final class RegistrySession: Sendable {
   /// The pod's secret, if the registry has required authentication.
   var usedSecret: RegistryCredential? { authorization.withLock { $0 } == nil ? nil : route.secret }
 
-  /// Appends the missing content to the draft, and stops once the draft exceeds `bytesMax`.
+  /// Appends the missing content to a partial blob, and stops once that exceeds `bytesMax`.
   /// Returns the digest that the server specifies, if any.
   @discardableResult
   func fetch(
-    _ resource: RegistryFetch.Resource, into draft: PartialBlob, bytesMax: Int64,
+    _ resource: RegistryFetch.Resource, into partialBlob: PartialBlob, bytesMax: Int64,
     progress: (Int64) -> Void = { _ in }
   ) throws -> ContentDigest? {
-    try fetchUntilComplete(resource, into: draft) { part in
-      try draft.append(part)
-      progress(min(draft.sizeBytes, bytesMax))
-      return draft.sizeBytes <= bytesMax
+    try fetchUntilComplete(resource, into: partialBlob) { part in
+      try partialBlob.append(part)
+      progress(min(partialBlob.sizeBytes, bytesMax))
+      return partialBlob.sizeBytes <= bytesMax
     }
   }
 
@@ -51,22 +51,21 @@ final class RegistrySession: Sendable {
     do { return try fetchUntilComplete(.manifest(version), into: nil) { _ in false } } catch {
       guard let imageError = error as? ImageError,
         RegistryFetch.shouldRetryWithGet(after: imageError)
-      else {
-        throw error
-      }
+      else { throw error }
       return nil
     }
   }
 
-  /// Sends requests until the content is complete or `store` returns false. Without a draft, it
-  /// sends HEAD instead of GET.
+  /// Sends requests until the content is complete or `store` returns false. Without a partial blob,
+  /// it sends HEAD instead of GET.
   private func fetchUntilComplete(
-    _ resource: RegistryFetch.Resource, into draft: PartialBlob?, store: (Bytes) throws -> Bool
+    _ resource: RegistryFetch.Resource, into partialBlob: PartialBlob?,
+    store: (Bytes) throws -> Bool
   ) throws -> ContentDigest? {
     var fetch = try RegistryFetch(
-      resource, on: route, authorization: authorization.withLock { $0 }, isHead: draft == nil)
+      resource, on: route, authorization: authorization.withLock { $0 }, isHead: partialBlob == nil)
     while true {
-      switch try sendNextRequest(&fetch, into: draft, store: store) {
+      switch try sendNextRequest(&fetch, into: partialBlob, store: store) {
       case .done(let digest): return digest
       case .next(let delay): if delay > .zero { _ = try EventLoop().run(atMost: delay) { false } }
       }
@@ -74,9 +73,9 @@ final class RegistrySession: Sendable {
   }
 
   private func sendNextRequest(
-    _ fetch: inout RegistryFetch, into draft: PartialBlob?, store: (Bytes) throws -> Bool
+    _ fetch: inout RegistryFetch, into partialBlob: PartialBlob?, store: (Bytes) throws -> Bool
   ) throws -> AttemptResult {
-    let request = fetch.nextRequest(storedBytes: draft?.sizeBytes ?? 0)
+    let request = fetch.nextRequest(storedBytes: partialBlob?.sizeBytes ?? 0)
     let proxy = try settings.proxy(for: request.url)
     let subject = fetch.subject + (proxy.map { " through \($0)" } ?? "")
     let failure: (error: ImageError, isTemporary: Bool)
@@ -92,7 +91,7 @@ final class RegistrySession: Sendable {
         }
         let accepted = fetch.authorization
         authorization.withLock { $0 = accepted ?? $0 }
-        if offset == 0 { try draft?.reset() }
+        if offset == 0 { try partialBlob?.reset() }
         while let part = try response.connection.readBodyChunk(), try store(part) {}
         return .done(fields["docker-content-digest"]?.utf8.flatMap { ContentDigest($0) })
       }
@@ -109,7 +108,7 @@ final class RegistrySession: Sendable {
     }
     return .next(
       after: try fetch.handleConnectionFailure(
-        failure.error, isTemporary: failure.isTemporary, storedBytes: draft?.sizeBytes ?? 0))
+        failure.error, isTemporary: failure.isTemporary, storedBytes: partialBlob?.sizeBytes ?? 0))
   }
 
   private static func readBody(from connection: BlockingHTTPConnection) throws(HTTPClientError)
