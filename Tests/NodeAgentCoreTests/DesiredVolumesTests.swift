@@ -10,11 +10,11 @@ import Testing
   @Test func `a new operation waits for the one in progress, whose result is dropped`() {
     var volumes = DesiredVolumeOperations()
     volumes.set(.create(bytes: 1), for: "v", revision: 1, now: now)
-    #expect(volumes.startDueOperations(now: now).map(\.order) == [.create(bytes: 1)])
+    #expect(volumes.startDueOperations(now: now).map(\.operation) == [.create(bytes: 1)])
     volumes.set(.delete, for: "v", revision: 2, now: now)
     #expect(volumes.startDueOperations(now: now).count == 0)
     #expect(volumes.finishOperation("v", with: .ready(path: "/v"), now: now) == nil)
-    #expect(volumes.startDueOperations(now: now).map(\.order) == [.delete])
+    #expect(volumes.startDueOperations(now: now).map(\.operation) == [.delete])
     #expect(volumes.finishOperation("v", with: .deleted, now: now) == 2)
     volumes.set(.delete, for: "v", revision: 2, now: now)
     #expect(volumes.nextDue == nil)
@@ -27,7 +27,7 @@ import Testing
       .use(.init(accessMode: "", publishContext: [:])), for: "used", revision: 1, now: now)
     for name in volumes.names { volumes.remove(name, now: now) }
     #expect(volumes.usable.isEmpty)
-    #expect(volumes.startDueOperations(now: now).map(\.order) == [.release, .release])
+    #expect(volumes.startDueOperations(now: now).map(\.operation) == [.release, .release])
     #expect(volumes.finishOperation("left", with: .deleted, now: now) == nil)
     #expect(volumes.finishOperation("used", with: .awaitsRestart, now: now) == nil)
     #expect(volumes.names == ["used"])
@@ -51,7 +51,7 @@ import Testing
     #expect(delays[10] < .seconds(1))
   }
 
-  @Test func `a failure is retried later, an expansion when pods change, a removed volume never`() {
+  @Test func `a failed operation backs off, but one that awaits a pod restart retries at once`() {
     for (outcome, isImmediate) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
       var volumes = DesiredVolumeOperations()
       volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)

@@ -38,8 +38,9 @@ final class APIServerClient {
   func requestToken(
     _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
   ) {
-    sendAndParse(
-      request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
+    send(
+      request.call, by: clients?.tokens, request.parseResponse, request.makeFetchFailure, completion
+    )
   }
 
   /// `completion` is always called asynchronously.
@@ -47,20 +48,22 @@ final class APIServerClient {
     _ key: ObjectKey, completion: @escaping (Result<[String: String], HostFailure>) -> Void
   ) {
     let request = SecretRequest(key)
-    sendAndParse(
-      request.call, request.parseResponse, request.makeFetchFailure, completion: completion)
+    send(
+      request.call, by: clients?.tokens, request.parseResponse, request.makeFetchFailure, completion
+    )
   }
 
-  private func sendAndParse<Value>(
-    _ call: APICall, _ parse: @escaping (Int, Bytes) -> Result<Value, HostFailure>,
+  private func send<Value>(
+    _ call: APICall, by client: HTTPClient?,
+    _ parse: @escaping (Int, Bytes) -> Result<Value, HostFailure>,
     _ failure: @escaping (String) -> HostFailure,
-    completion: @escaping (Result<Value, HostFailure>) -> Void
+    _ completion: @escaping (Result<Value, HostFailure>) -> Void
   ) {
-    guard let clients else {
+    guard let client else {
       let reason = "no API server is configured; start the node agent with --api-servers"
       return loop.submitLocally { completion(.failure(failure(reason))) }
     }
-    send(call, by: clients.tokens) { outcome in
+    send(call, by: client) { outcome in
       switch outcome {
       case .success(let response): completion(parse(Int(response.status.rawValue), response.body))
       case .failure(let error):
@@ -74,22 +77,10 @@ final class APIServerClient {
     _ review: NodeAccessReview,
     completion: @escaping (Result<NodeAccessReview.Result, HostFailure>) -> Void
   ) {
-    guard let clients else {
-      let failure = HostFailure(
-        "no API server is configured; start the node agent with --api-servers")
-      return loop.submitLocally { completion(.failure(failure)) }
+    func parse(status: Int, body: Bytes) -> Result<NodeAccessReview.Result, HostFailure> {
+      Result { () throws(HostFailure) in try review.parseResult(status: status, body: body) }
     }
-    send(review.call, by: clients.reviews) { outcome in
-      switch outcome {
-      case .success(let response):
-        completion(
-          Result { () throws(HostFailure) in
-            try review.parseResult(status: Int(response.status.rawValue), body: response.body)
-          })
-      case .failure(let error):
-        completion(.failure(HostFailure("no API server is responding: \(error)")))
-      }
-    }
+    send(review.call, by: clients?.reviews, parse, { HostFailure($0) }, completion)
   }
 
   /// Prevents pods from being scheduled to the devices of a driver that was removed from the node.
@@ -128,7 +119,7 @@ final class APIServerClient {
     case .success(let response):
       let code = Int(response.status.rawValue)
       status = code
-      // The recorder recovers from these two statuses.
+      // `EventRecorder` recovers from the statuses 404 and 409.
       if code >= 300, code != 404, code != 409 { errorMessage = response.body.prefix(300).text }
     case .failure(let error): errorMessage = "\(error)"
     }
@@ -147,10 +138,7 @@ final class APIServerClient {
     ]
     let request = HTTPClient.Request(call.method, call.path, fields: fields, body: call.body)
     client?.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [onResponse] outcome in
-      switch outcome {
-      case .success(let response): onResponse(call.method.text, Int(response.status.rawValue))
-      case .failure: onResponse(call.method.text, nil)
-      }
+      onResponse(call.method.text, try? Int(outcome.get().status.rawValue))
       completion(outcome)
     }
   }

@@ -25,8 +25,7 @@ public struct AgentConfiguration: Sendable {
   public var pullNetwork: String?
   /// The directory of static pod manifests. It does not have to exist.
   public var manifestDirectory: String?
-  /// The directory for container logs. Nil selects the default, and an empty path selects the pod
-  /// directories.
+  /// The directory for container logs: nil for the default, empty for the pod directories.
   public var podLogsDirectory: String?
   public var logRotation = LogRotation()
   public var network = NetworkSettings()
@@ -57,8 +56,7 @@ public struct AgentConfiguration: Sendable {
     registriesFile = directory + "/registries.yaml"
   }
 
-  /// The name of the file that identifies the agent's process while it has a session with the
-  /// store.
+  /// The name of the file that identifies the agent's process while it has a store session.
   public static let sessionName = "session"
 
   var sessionPath: String { directory + "/" + Self.sessionName }

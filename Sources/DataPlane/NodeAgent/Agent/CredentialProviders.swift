@@ -36,9 +36,9 @@ public struct CredentialProviders: Sendable {
     self.binDirectory = binDirectory
   }
 
-  private static func readConfigurationFiles(_ path: String) throws(ImageError) -> [(
-    file: String, text: Bytes
-  )] {
+  private static func readConfigurationFiles(_ path: String) throws(ImageError)
+    -> [(file: String, text: Bytes)]
+  {
     do throws(Errno) {
       guard Files.exists(path + "/.") else { return [(path, try Files.read(path))] }
       var files: [(file: String, text: Bytes)] = []

@@ -58,9 +58,7 @@ private final class HollowAgent {
   private let caller: StoreEffectExecutor
   private let logger: Logger
 
-  init(
-    _ node: HollowNode.Configuration, client: StoreClient, loop: EventLoop, logger: Logger
-  ) {
+  init(_ node: HollowNode.Configuration, client: StoreClient, loop: EventLoop, logger: Logger) {
     name = node.agent.node
     self.logger = logger
     let host = CoreHost(HollowNode(node), on: loop)

@@ -25,16 +25,22 @@ func withHostFailure<Value: ~Copyable>(
   }
 }
 
+extension Files {
+  static func readIfExists(_ path: String) throws(Errno) -> Bytes? {
+    try ignoringErrno(.notFound) { () throws(Errno) in try read(path) }
+  }
+
+  static func removeIfExists(_ path: String) throws(Errno) {
+    try ignoringErrno(.notFound) { () throws(Errno) in try remove(path) }
+  }
+}
+
 /// Reads one of the node agent's state files. Returns nil if the file does not exist.
 func readStateFile<Value>(
   _ path: String, _ decode: (Bytes) throws(PodFileError) -> Value
 ) throws(HostFailure) -> Value? {
   let bytes = try withHostFailure(to: "read \(path)") { () throws(Errno) -> Bytes? in
-    do throws(Errno) {
-      return try Files.read(path)
-    } catch .notFound, .notDirectory {
-      return nil
-    }
+    do throws(Errno) { return try Files.read(path) } catch .notFound, .notDirectory { return nil }
   }
   do throws(PodFileError) {
     return try bytes.map(decode)

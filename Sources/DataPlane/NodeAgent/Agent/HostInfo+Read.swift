@@ -3,8 +3,7 @@ import Linux
 import NodeAgentCore
 
 extension HostInfo {
-  /// Reads the host information from /proc and /etc. `directory` is the directory that pods write
-  /// to.
+  /// Reads the host information from /proc and /etc. `directory` is the one that pods write to.
   static func read(directory: String) throws(Errno) -> HostInfo {
     var info = HostInfo(
       hostName: try Machine.hostName(), processors: Machine.processorCount,
@@ -57,15 +56,8 @@ extension HostInfo {
   }
 
   private static func readOperatingSystemName() throws(Errno) -> String {
-    do throws(Errno) {
-      for line in try Files.read("/etc/os-release").text.split(byte: "\n") {
-        guard line.hasPrefix("PRETTY_NAME=") else { continue }
-        return String(line.dropFirst("PRETTY_NAME=".count).filter { $0 != "\"" })
-      }
-      return "Linux"
-    } catch {
-      if error == .notFound { return "Linux" }
-      throw error
-    }
+    let text = try Files.readIfExists("/etc/os-release")?.text ?? ""
+    let line = text.split(byte: "\n").first { $0.hasPrefix("PRETTY_NAME=") }
+    return line.map { String($0.dropFirst("PRETTY_NAME=".count).filter { $0 != "\"" }) } ?? "Linux"
   }
 }

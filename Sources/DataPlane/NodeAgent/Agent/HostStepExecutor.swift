@@ -1,6 +1,6 @@
 import NodeAgentCore
 
-/// Runs the steps that create and remove a pod's resources on this host. Each step blocks.
+/// Runs the `HostOperation`s that create and remove a pod's resources on this host. Each blocks.
 struct HostStepExecutor: Sendable {
   let network: PodNetwork
   var externalVolumes: ExternalVolumeMounter?

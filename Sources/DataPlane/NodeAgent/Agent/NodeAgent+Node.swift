@@ -7,7 +7,7 @@ import NodeAgentCore
 extension NodeAgent {
   static let nodeReportInterval = Duration.seconds(60)
 
-  /// Reads /proc; the store is updated only when something has changed.
+  /// Reads the host's properties. The store is updated only if they have changed.
   func reportNodeStatus() {
     do throws(Errno) {
       var isolation = try readIsolationSupport()
@@ -74,10 +74,10 @@ extension NodeAgent {
       case .hybrid: "hybrid"
       case .v2: "v2"
       }
-    var readIsolation = NodeReport.IsolationSupport(
+    var isolation = NodeReport.IsolationSupport(
       runtime: configuration.runtime.rawValue, cgroupMode: mode,
       enforcedLimits: limits.filter { $0.1 }.map(\.0))
-    readIsolation.enforcementError = cgroups.enforcementError
-    return readIsolation
+    isolation.enforcementError = cgroups.enforcementError
+    return isolation
   }
 }

@@ -10,7 +10,7 @@ public import StoreClient
 /// The node agent, Keelson's counterpart of the kubelet. It runs one `AgentCore` on a real host and
 /// performs its I/O: files, directory watches, supervisor processes and connections.
 ///
-///     StoreCaller -----------\                 /--> StoreCaller
+///     StoreEffectExecutor ---\                 /--> StoreEffectExecutor
 ///     ProcessRuntime ---------+--> AgentCore --+--> ProcessRuntime
 ///     PodPrerequisiteRunner --|                |--> PodPrerequisiteRunner
 ///     PressureMonitor --------|                |--> PressureMonitor
@@ -190,8 +190,7 @@ public final class NodeAgent {
     }
   }
 
-  /// Stops the agent, and then calls `body`. Pods keep running, because their supervisors do not
-  /// depend on the agent.
+  /// Stops the agent, and then calls `body`. The pods and their supervisors keep running.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     host.enqueue(.stop)
@@ -209,8 +208,7 @@ public final class NodeAgent {
     policies.start(
       with: pods.map { pod in
         let directory = PodDirectory("\(configuration.podsDirectory)/\(pod.uid)")
-        // Ignore the addresses of a pod whose sandbox was lost in a reboot, because another pod may
-        // get them.
+        // If a reboot has removed a pod's sandbox, another pod may get its addresses.
         let isStale = PodNetwork.hasLostSandbox(directory)
         return (pod, isStale ? [] : PodNetwork.addresses(of: directory))
       })
@@ -236,9 +234,7 @@ public final class NodeAgent {
       if path.hasPrefix(bytes: configuration.directory + "/") { try Files.makeDirectories(path) }
       manifests = try StaticPodManifestWatcher(
         path, node: configuration.node, loop: loop, logger: logger
-      ) {
-        [host] in host.enqueue(.staticPods($0))
-      }
+      ) { [host] in host.enqueue(.staticPods($0)) }
     } catch {
       throw .system(path, error)
     }
@@ -331,8 +327,7 @@ public final class NodeAgent {
     } catch {
       logger.warn(
         "failed to save the ID of the node's heartbeat lease to disk; if the node agent "
-          + "restarts, it must wait for that lease to expire",
-        ["error": error])
+          + "restarts, it must wait for that lease to expire", ["error": error])
     }
   }
 

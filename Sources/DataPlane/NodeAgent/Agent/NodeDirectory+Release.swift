@@ -3,8 +3,7 @@ public import NodeAgentCore
 
 extension NodeDirectory {
   public struct HostReleaseResult {
-    /// Failures that may have left a process or a mount behind, recorded only in the node's
-    /// directory.
+    /// Failures that may have left a process or mount that only the node's directory lists.
     public var failures: [HostFailure] = []
     /// Failures to detach a pod's network. The pod's links were still removed with its namespace.
     public var networkFailures: [HostFailure] = []

@@ -28,8 +28,7 @@ public struct NodeDirectory: Sendable {
 
   var podsPath: String { path + "/pods" }
   var volumesPath: String { path + "/volumes" }
-  /// The node's own kubelet directory. It exists only if the node does not use the host's
-  /// `/var/lib/kubelet`.
+  /// The node's own kubelet directory, which exists only if it does not use `/var/lib/kubelet`.
   var kubeletPath: String { path + "/kubelet" }
   /// The file that stores the ID of the node's heartbeat lease for the next start.
   var leasePath: String { path + "/lease" }
@@ -48,9 +47,7 @@ public struct NodeDirectory: Sendable {
       guard !Files.exists(leasePath), try listPodDirectories().isEmpty else { return .process }
       return Self.defaultRuntime
     }
-    let contents = try withHostFailure(to: "read \(runtimePath)") { () throws(Errno) in
-      try Files.read(runtimePath).text
-    }
+    let contents = try HostFiles.read(runtimePath).text
     guard let runtime = RuntimeClass(rawValue: contents.filter { !$0.isWhitespace }) else {
       throw HostFailure(
         "cannot determine how this node runs pods: the file \(runtimePath) is invalid; "
@@ -81,17 +78,12 @@ public struct NodeDirectory: Sendable {
 
   func listLocalVolumes() throws(HostFailure) -> [LocalVolume] {
     guard Files.exists(volumesPath) else { return [] }
-    return try withHostFailure(to: "list \(volumesPath)") { () throws(Errno) in
-      try Files.list(volumesPath).filter { $0 != DeletedVolumeStore.directoryName }.map {
-        LocalVolume($0, of: self)
-      }
-    }
+    let names = try HostFiles.list(volumesPath).filter { $0 != DeletedVolumeStore.directoryName }
+    return names.map { LocalVolume($0, of: self) }
   }
 
   public func listPodDirectories() throws(HostFailure) -> [PodDirectory] {
     guard Files.exists(podsPath) else { return [] }
-    return try withHostFailure(to: "list \(podsPath)") { () throws(Errno) in
-      try Files.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
-    }
+    return try HostFiles.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
   }
 }

@@ -51,8 +51,7 @@ final class NodeRegistrationWatch {
     if state == .deleted {
       logger.warn(
         "the Node was deleted; to register it again, restart the node agent, for example with "
-          + "'keelson up --restart'",
-        ["node": node])
+          + "'keelson up --restart'", ["node": node])
     }
     onChange?()
   }

@@ -8,8 +8,8 @@ import NodeAgentCore
 import Objects
 import Transport
 
-/// Executes the core's `PrerequisiteCommand`s, using worker threads, the image service and the API
-/// server. Use it only on the loop's thread.
+/// Executes `PrerequisiteCommand`s, using worker threads, the image service and the API server. Use
+/// it only on the loop's thread.
 final class PodPrerequisiteRunner {
   let images: ImageService
   let apiServer: APIServerClient
@@ -34,7 +34,7 @@ final class PodPrerequisiteRunner {
   private var layerCleanupTimer: RepeatingTimer?
   private var unusedLayers: [String: Int] = [:]
 
-  /// The repair interval, which equals that of the proxy's check for drift.
+  /// The interval for restoring the pod network's rules and routes, the same as in the proxy.
   private static let repairInterval = Duration.seconds(10)
 
   init(
@@ -61,7 +61,7 @@ final class PodPrerequisiteRunner {
       images.credentials = { providers.credentials(for: $0, logger: logger.named("images")) }
     }
     repairTimer = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
-      self?.repairNetwork(logger)
+      self?.repairNetwork()
     }
     layerCleanupTimer = loop.scheduleRepeating(every: PersistentWritableLayers.sweepInterval) {
       [weak self] in
@@ -80,24 +80,21 @@ final class PodPrerequisiteRunner {
     }
   }
 
-  private func repairNetwork(_ logger: Logger) {
+  private func repairNetwork() {
     guard cachedRuntime != nil else { return }
-    loop.offload(
-      to: cleanupPool,
-      { [executor] in
-        Result { () throws(HostFailure) in try executor.network.repairTablesAndRoutes() }
-      },
-      completion: { outcome in
-        guard case .failure(let failure) = outcome else {
-          return ProcessProblems.set([], of: "pod network")
-        }
-        logger.warn("failed to repair the pod network", ["error": failure.message])
-        let fix =
-          "check 'ip rule', 'ip route' and the host's network manager; see 'keelson help "
-          + "host-networks'"
-        ProcessProblems.set(
-          [OperationalProblem(.podNetwork, failure.message, fix: fix)], of: "pod network")
-      })
+    loop.offload(to: cleanupPool) { [executor] in
+      Result { () throws(HostFailure) in try executor.network.repairTablesAndRoutes() }
+    } completion: { [logger] outcome in
+      guard case .failure(let failure) = outcome else {
+        return ProcessProblems.set([], of: "pod network")
+      }
+      logger.warn("failed to repair the pod network", ["error": failure.message])
+      let fix =
+        "check 'ip rule', 'ip route' and the host's network manager; see 'keelson help "
+        + "host-networks'"
+      ProcessProblems.set(
+        [OperationalProblem(.podNetwork, failure.message, fix: fix)], of: "pod network")
+    }
   }
 
   func close() {
@@ -159,11 +156,11 @@ final class PodPrerequisiteRunner {
     case .measure(let request):
       startedPlugins?.measureVolume(request) { respond(.measured(request, $0)) }
     case .files(let container, let files):
-      loop.offload(
-        to: setupPool,
-        {
-          Result { () throws(HostFailure) in try VolumeEnvironmentFile.read(files, of: directory) }
-        }, completion: { respond(.files(container: container, $0)) })
+      loop.offload(to: setupPool) {
+        Result { () throws(HostFailure) in try VolumeEnvironmentFile.read(files, of: directory) }
+      } completion: {
+        respond(.files(container: container, $0))
+      }
     case .devices(let request):
       let finish = { respond(.devices(container: request.container, $0)) }
       guard configuration.runtime == .containers else { return finish(.success(ContainerEdits())) }

@@ -3,8 +3,8 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The pod runtime of a real node. Executes the core's commands with state files, directory watches
-/// and supervisor processes.
+/// The pod runtime of a real node. Executes `PodRuntimeCommand`s with state files, directory
+/// watches and supervisor processes.
 ///
 ///     saveSpec, saveDesiredState --> files         directory watch --> observed
 ///     startSupervisor --> child --> supervisorExited
@@ -49,9 +49,7 @@ final class ProcessRuntime {
     logs = PodLogDirectories(configuration, logger: logger)
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)
-    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
-      self?.handleChanges(changes)
-    }
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] in self?.handleChanges($0) }
     if watch?.isPolling == true {
       logger.warn(
         "reached the per-user inotify limit; polling for file changes twice a second instead; "
@@ -76,8 +74,7 @@ final class ProcessRuntime {
     watch = nil
   }
 
-  /// Reserves disk space again after a full disk released it, so that the next eviction can be
-  /// saved.
+  /// Reserves disk space again after it was released, so that the next eviction can be saved.
   func restoreDiskReserve() {
     if configuration.runtime == .containers { reserve.allocate() }
   }
@@ -94,8 +91,7 @@ final class ProcessRuntime {
     for uid in names.sorted() where Pod.isValidUID(uid) {
       let directory = podDirectory(uid)
       do throws(PodDirectoryError) {
-        // The spec is missing if an agent exited after creating the directory but before saving the
-        // spec.
+        // The spec is missing if an agent exited just after creating the directory.
         guard let spec = try directory.recoverSpec(logger: logger) else { continue }
         logs.saveLogSettings(directory, spec)
         stored.append(try trackPod(directory, spec))
@@ -119,8 +115,7 @@ final class ProcessRuntime {
     do throws(Errno) { token = try watch.addWatch(directory.path) } catch {
       throw .system(path: directory.path, error)
     }
-    // A previous agent may have exited after writing the desired state but before notifying the
-    // supervisor.
+    // A previous agent may have written the desired state, and exited before the notification.
     try directory.notifySupervisor()
     let (observedState, isSupervised) = try readObservedState(directory)
     let desiredState = try directory.recoverDesiredState(after: observedState, logger: logger)
@@ -163,7 +158,7 @@ final class ProcessRuntime {
 
   private func readObservedState(
     _ directory: PodDirectory
-  ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
+  ) throws(PodDirectoryError) -> (state: ObservedPodState?, isSupervised: Bool) {
     try supervisors.readObservedState(directory) { [self] in
       deliver(observationEvents(directory.uid))
     }
@@ -212,8 +207,7 @@ final class ProcessRuntime {
       deliver([.desiredStateSaved(uid: uid, desiredState)])
     } catch {
       logger.error(
-        "failed to save a pod's desired state to disk",
-        ["pod": uid, "error": error.message])
+        "failed to save a pod's desired state to disk", ["pod": uid, "error": error.message])
       deliver([.desiredStateSaveFailed(uid: uid)])
     }
   }

@@ -12,8 +12,7 @@ final class StaticPodManifestWatcher {
   private let onChange: ([StaticPod]) -> Void
   private var watch: DirectoryWatchSource?
   private var timer: RepeatingTimer?
-  /// The pods by file name. A file that becomes invalid keeps its last pod, so a typo does not stop
-  /// it.
+  /// The pods by file name. An invalid file keeps its last pod, so that a typo stops no pod.
   private var pods: [String: StaticPod] = [:]
   private var reportedErrors: [String: String] = [:]
 
@@ -86,7 +85,6 @@ final class StaticPodManifestWatcher {
   /// Logs a persistent error only once.
   private func reportError(file name: String, _ reason: String) {
     guard reportedErrors.updateValue(reason, forKey: name) != reason else { return }
-    logger.warn(
-      "ignoring a static pod manifest", ["file": "\(path)/\(name)", "error": reason])
+    logger.warn("ignoring a static pod manifest", ["file": "\(path)/\(name)", "error": reason])
   }
 }

@@ -19,7 +19,7 @@ final class SupervisorProcesses {
 
   private enum AdoptedSupervisorWatch {
     case watched(ProcessWatcher)
-    /// The lock is being acquired or released, and its file does not identify the holder yet.
+    /// The pod's lock is being acquired or released, so its file does not identify the holder.
     case retrying(LoopTimer)
   }
 
@@ -72,8 +72,7 @@ final class SupervisorProcesses {
       _ = try process.wait()
     } catch {
       logger.warn(
-        "failed to stop the helper process 'keelson supervisor-template'",
-        ["error": error])
+        "failed to stop the helper process 'keelson supervisor-template'", ["error": error])
     }
   }
 
@@ -102,7 +101,7 @@ final class SupervisorProcesses {
   /// not a child process, `onChange` is called when it may have exited.
   func readObservedState(
     _ pod: PodDirectory, onChange: @escaping () -> Void
-  ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
+  ) throws(PodDirectoryError) -> (state: ObservedPodState?, isSupervised: Bool) {
     // Check the lock first: a state read before the supervisor exits might not be its final one.
     let isSupervised = try pod.isSupervised()
     if !isSupervised, !podsWithChild.contains(pod) {
@@ -185,8 +184,7 @@ final class SupervisorProcesses {
     }
   }
 
-  /// Saves a container's exit status for the pod's next supervisor, which is not the container's
-  /// parent.
+  /// Saves a container's exit status for the pod's next supervisor, which is not its parent.
   private func recordExit(ofOrphan pid: Int32, _ exit: ProcessExit) {
     for (pod, record) in observedStates {
       for container in record.containers {

@@ -29,11 +29,11 @@ final class SupervisorTemplateClient {
   /// Asks the template to fork a supervisor, and returns its PID. Blocks during the fork.
   func startSupervisor(for pod: PodDirectory) throws(Errno) -> Int32 {
     try requests.write(Bytes(pod.uid))
-    var epoll = try Epoll()
-    try epoll.add(responses.rawValue, .readable, data: 0)
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.wait(milliseconds: Self.timeoutMilliseconds, into: &events)
-    guard !events.isEmpty else { throw .timedOut }
+    let timeout = Self.timeoutMilliseconds
+    guard try Epoll.wait(for: .readable, on: responses.rawValue, milliseconds: timeout) != nil
+    else {
+      throw .timedOut
+    }
     guard let pid = Int32(try responses.read(SupervisorTemplateProcess.messageBytesMax).text) else {
       throw .noProcess
     }

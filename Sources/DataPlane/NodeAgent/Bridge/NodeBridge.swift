@@ -3,8 +3,7 @@ import Linux
 import Netlink
 public import NodeAgentCore
 
-/// Configures a `BridgeLayout` in the kernel. All methods are idempotent, so they can be repeated
-/// after a crash.
+/// Configures a `BridgeLayout` in the kernel. All methods can be repeated after a crash.
 public struct NodeBridge {
   private let layout: BridgeLayout
 
@@ -61,16 +60,14 @@ public struct NodeBridge {
     }
   }
 
-  /// Creates a node's network namespace, bind-mounts it at `namespace` and connects it to the
-  /// bridge.
+  /// Creates a node's network namespace, mounts it at `namespace` and connects it to the bridge.
   public func connect(node index: Int, at namespace: String) throws(HostFailure) {
     let port = layout.bridgePort(ofNode: index)
     try withHostFailure(to: "connect the network namespace \(namespace) to the bridge") {
       () throws(Errno) in
       if !Mounts.isMountPoint(namespace) {
         // A leftover link belongs to a namespace that can no longer be entered.
-        try NetlinkSocket.performChange(
-          NetworkLink.deleteRequest(named: port.name), ignoring: .noDevice)
+        try NetlinkSocket.removeLink(named: port.name)
         try Namespaces.create(.network, at: namespace)
       }
       let bridge = try findLink(BridgeLayout.name)
@@ -138,12 +135,12 @@ public struct NodeBridge {
 
   private func findLink(_ name: String) throws(Errno) -> NetworkLink {
     var kernel = try NetlinkSocket(.route)
-    return try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
+    return try kernel.existingLink(named: name)
   }
 
   private func removeLink(_ name: String) throws(HostFailure) {
     try withHostFailure(to: "remove the network interface \(name)") { () throws(Errno) in
-      try NetlinkSocket.performChange(NetworkLink.deleteRequest(named: name), ignoring: .noDevice)
+      try NetlinkSocket.removeLink(named: name)
     }
   }
 }

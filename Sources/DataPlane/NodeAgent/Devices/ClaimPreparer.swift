@@ -13,8 +13,7 @@ final class ClaimPreparer: Sendable {
   private let registry: LoopBound<PluginRegistry>
   /// Held from reading the pods' `claims` files until one of them has been written.
   private let recordsLock = Guarded(false)
-  /// Held while a driver is called, so that a shared claim is not prepared and unprepared
-  /// concurrently.
+  /// Held while a driver is called, so that a shared claim is not prepared and unprepared at once.
   private let driverLocks = Guarded<[String: Guarded<Bool>]>([:])
 
   init(_ node: NodeDirectory, client: PluginClient, registry: LoopBound<PluginRegistry>) {
@@ -37,9 +36,7 @@ final class ClaimPreparer: Sendable {
         // Check for conflicts, because the scheduler reuses the devices of a force-deleted pod
         // while that pod may still be running.
         guard let device = claims.lazy.compactMap({ $0.conflictingDeviceName(with: other) }).first
-        else {
-          continue
-        }
+        else { continue }
         throw HostFailure(
           "the device \(device) is still prepared for the ResourceClaim \(other.namespace)/\(other.name), whose pod has not been removed"
         )
@@ -59,8 +56,7 @@ final class ClaimPreparer: Sendable {
     return devices
   }
 
-  /// Unprepares the claims of a pod whose containers have been removed, unless another pod uses
-  /// them.
+  /// Unprepares the claims that no other pod uses, after the pod's containers have been removed.
   func unprepareClaims(_ pod: PodDirectory) throws(HostFailure) {
     var remaining = try Self.readClaims(of: pod)
     while let claim = remaining.popLast() {

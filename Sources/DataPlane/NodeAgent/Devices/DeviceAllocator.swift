@@ -22,8 +22,7 @@ final class DeviceAllocator: Sendable {
 
   /// Prepares the devices for one start of a container. `cdiDevices` come from its claims.
   func allocate(_ request: DeviceRequest, cdiDevices: [String], for pod: PodDirectory)
-    throws(HostFailure)
-    -> ContainerEdits
+    throws(HostFailure) -> ContainerEdits
   {
     var edits =
       cdiDevices.isEmpty
@@ -46,20 +45,14 @@ final class DeviceAllocator: Sendable {
 
   static func releaseDevices(_ pod: PodDirectory) throws(HostFailure) {
     try withHostFailure(to: "remove \(allocationsFilePath(of: pod))") { () throws(Errno) in
-      _ = try ignoringErrno(.notFound) { () throws(Errno) in
-        try Files.remove(allocationsFilePath(of: pod))
-      }
+      try Files.removeIfExists(allocationsFilePath(of: pod))
     }
   }
 
   private func ensureAllocation(
     of resource: String, _ request: DeviceRequest, for pod: PodDirectory
-  )
-    throws(HostFailure) -> DeviceAllocation
-  {
-    let boot = try withHostFailure(to: "read the boot ID") { () throws(Errno) in
-      try HostIdentity.bootID()
-    }
+  ) throws(HostFailure) -> DeviceAllocation {
+    let boot = try withHostFailure(to: "read the boot ID", HostIdentity.bootID)
     let podAllocations = try Self.readAllocations(of: pod)
     let existing = podAllocations.first {
       $0.container == request.container && $0.resource == resource
@@ -80,9 +73,7 @@ final class DeviceAllocator: Sendable {
       of: ids, for: choice, by: plugin,
       response: try client.send(plugin.allocateCall(ids), to: plugin.socket), boot: boot)
     let bytes = DeviceAllocation.encode(podAllocations.filter { $0 != existing } + [allocation])
-    try withHostFailure(to: "write \(Self.allocationsFilePath(of: pod))") { () throws(Errno) in
-      try Files.replace(Self.allocationsFilePath(of: pod), with: bytes)
-    }
+    try HostFiles.replace(Self.allocationsFilePath(of: pod), with: bytes)
     return allocation
   }
 
@@ -100,10 +91,8 @@ final class DeviceAllocator: Sendable {
       try withHostFailure(to: "read the CDI files in \(directory)") { () throws(Errno) in
         for name in try Files.list(directory).sorted()
         where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
-          let bytes = try ignoringErrno(.notFound) { () throws(Errno) in
-            try Files.read("\(directory)/\(name)")
-          }
-          if let bytes { specs.addSpecFile(bytes, file: name, in: directory) }
+          guard let bytes = try Files.readIfExists("\(directory)/\(name)") else { continue }
+          specs.addSpecFile(bytes, file: name, in: directory)
         }
       }
     }

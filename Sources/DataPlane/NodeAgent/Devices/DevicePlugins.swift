@@ -20,8 +20,8 @@ final class DevicePlugins: Sendable {
     throws(Errno)
   {
     let file = node.path + "/device-resources"
-    let text = try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(file).text }
-    known = Guarded(Set((text ?? "").split(byte: "\n").map(String.init)))
+    let text = try Files.readIfExists(file)?.text ?? ""
+    known = Guarded(Set(text.split(byte: "\n").map(String.init)))
     (self.file, self.client, self.watches) = (file, client, watches)
   }
 
@@ -36,9 +36,7 @@ final class DevicePlugins: Sendable {
     try writing.withLock { _ throws(HostFailure) in
       guard !resources.contains(resource) else { return }
       let text = resources.union([resource]).sorted().map { $0 + "\n" }.joined()
-      try withHostFailure(to: "write \(file)") { () throws(Errno) in
-        try Files.replace(file, with: Bytes(text))
-      }
+      try HostFiles.replace(file, with: Bytes(text))
       known.withLock { _ = $0.insert(resource) }
     }
     client.loop.submit { [watches] in watches.value.watch(plugin, for: resource) }

@@ -24,9 +24,7 @@ enum HugePagePools {
   /// Creates a container's cgroup with its limits. Sizes that it did not request get 0.
   static func createLimitedCgroup(
     group path: String, to limits: [Int64: Int64], in hierarchy: CgroupHierarchy
-  )
-    throws(HostFailure)
-  {
+  ) throws(HostFailure) {
     let sizes = pageCountsBySize(hierarchy).filter { $0.value > 0 }.keys
     if let missing = limits.keys.sorted().first(where: { !sizes.contains($0) }) {
       throw HostFailure("the node has no \(HugePages.resourceName(pageBytes: missing))")
@@ -35,13 +33,9 @@ enum HugePagePools {
     let (group, isV2) = (mount + path, mount == hierarchy.unifiedMount)
     try withHostFailure(to: "set the huge page limits in \(group)") { () throws(Errno) in
       try Files.makeDirectories(group, mode: 0o755)
-      if let failure = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group))
-        .first
-      {
-        throw failure.cause
-      }
-      // Also limit reservations (`rsvd`), so that mmap(2) fails instead of a later access causing
-      // SIGBUS.
+      let failures = hierarchy.delegateControllers(["hugetlb"], below: Files.directory(of: group))
+      if let failure = failures.first { throw failure.cause }
+      // Also limit reservations (`rsvd`), so that mmap(2) fails instead of a later access (SIGBUS).
       for size in sizes {
         for kind in ["", "rsvd."] {
           let name = "hugetlb.\(HugePages.cgroupPageSizeName(pageBytes: size)).\(kind)"

@@ -26,8 +26,7 @@ final class DeletedPodArchive {
   private var timer: RepeatingTimer?
 
   private static let syncInterval = Duration.seconds(10)
-  /// The maximum number of pending searches. Further ones are rejected, because they would delay
-  /// the archiving of pods.
+  /// The maximum number of pending searches. More would delay the archiving of pods.
   private static let searchesMax = 32
 
   init(of node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {

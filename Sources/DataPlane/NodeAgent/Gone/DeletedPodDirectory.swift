@@ -27,7 +27,7 @@ struct DeletedPodDirectory: Sendable {
     let bytes: Int
   }
 
-  /// The size of the first read, which is enough for almost every summary.
+  /// The size of the first read of an archive file, which almost always includes its summary.
   private static let summaryBytes = 4096
 
   init(of node: NodeDirectory) {
@@ -88,8 +88,7 @@ struct DeletedPodDirectory: Sendable {
       Self.readLastLogLines(of: directory.logPath(container: container, attempt: attempt))
     }
     guard let pod, let name = DeletedPodFileName(of: pod) else { return nil }
-    // If a crash or a full disk interrupts the write, the temporary file is removed with the pod's
-    // directory.
+    // After a crash or a full disk, the temporary file is removed with the pod's directory.
     let (temporaryPath, file) = (directory.path + "/condensed", pod.file)
     try Files.open(temporaryPath, [.write, .create, .truncate], mode: 0o600).write(file)
     try ensureDirectory(podsPath)
@@ -107,13 +106,9 @@ struct DeletedPodDirectory: Sendable {
   }
 
   private static func readLastLogLines(of path: String) -> Bytes {
-    var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
     do throws(Errno) {
-      let reader = try LogFileReader(path: path, tailLines: LogTail.linesMax)
-      while case let bytes = try reader.readNextChunk(), !bytes.isEmpty {
-        lines.append(bytes, into: &text)
-      }
+      try LogFileReader(path: path, tailLines: LogTail.linesMax).decodeRest(into: &text)
     } catch {
       text.write(Bytes("(the log cannot be read: \(error))\n"))
     }

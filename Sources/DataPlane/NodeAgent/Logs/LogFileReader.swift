@@ -1,5 +1,6 @@
 import Base
 import Linux
+import NodeAgentCore
 
 /// Reads the log of one container attempt, from its oldest rotated file to the end of its current
 /// file. It continues across rotations.
@@ -13,7 +14,7 @@ final class LogFileReader {
     let descriptor: FileDescriptor
     let inode: UInt64
 
-    /// Pods that mount `/var/log` can replace the file with a link or a FIFO.
+    /// Neither follows links nor blocks, because a pod that mounts `/var/log` can replace the file.
     init(_ path: String) throws(Errno) {
       descriptor = try Files.open(path, [.read, .noFollow, .nonblocking])
       inode = try descriptor.status().inode
@@ -94,6 +95,12 @@ final class LogFileReader {
       if let file, let bytes = try readChunk(file) { return bytes }
       (file, offset) = (next, 0)
     }
+  }
+
+  /// Writes the container's output in the rest of the log to `text`, without the CRI prefixes.
+  func decodeRest(into text: inout ByteBuffer) throws(Errno) {
+    var lines = CRILogDecoder(ContainerLogOptions())
+    while case let bytes = try readNextChunk(), !bytes.isEmpty { lines.append(bytes, into: &text) }
   }
 
   private func openNextFile() throws(Errno) -> OpenLogFile? {

@@ -33,9 +33,7 @@ final class LogRequestHandler {
     self.podsDirectory = podsDirectory
     self.locator = locator
     self.logger = logger
-    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
-      self?.handleChanges(changes)
-    }
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] in self?.handleChanges($0) }
   }
 
   func close() {

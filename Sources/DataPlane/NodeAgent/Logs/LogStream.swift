@@ -3,7 +3,7 @@ import EventLoop
 import Linux
 import NodeAgentCore
 
-/// The state of one client's read of one log.
+/// The state of one client's request for a container log.
 final class LogStream {
   private let source: AttemptLog
   private let follow: Bool

@@ -63,9 +63,7 @@ final class PodLogDirectories {
   }
 
   func warnIfDiskFull() {
-    guard let directory,
-      case .success(let space) = Result(catching: { try Files.fileSystemSpace(directory) })
-    else { return }
+    guard let directory, let space = try? Files.fileSystemSpace(directory) else { return }
     let wasFull = isFull
     isFull = space.availableBytes == 0
     guard isFull, !wasFull else { return }

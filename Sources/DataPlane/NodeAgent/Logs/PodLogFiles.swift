@@ -13,7 +13,7 @@ import NodeAgentCore
 /// attempt was started without `--pod-logs-dir`, or while that directory was not writable.
 struct PodLogFiles {
   private let pod: PodDirectory
-  private(set) var settings = PodLogSettings()
+  let settings: PodLogSettings
 
   static let defaultDirectory = "/var/log/pods"
   static let linksDirectory = "/var/log/containers"
@@ -21,17 +21,11 @@ struct PodLogFiles {
   /// Uses the default settings if the pod has none, or if they were lost in a power failure.
   init(_ pod: PodDirectory) {
     self.pod = pod
-    let saved = Result { try PodLogSettings(decoding: Files.read(pod.logSettingsPath)) }
-    if case .success(let saved) = saved { settings = saved }
+    settings = (try? PodLogSettings(decoding: Files.read(pod.logSettingsPath))) ?? PodLogSettings()
   }
 
   /// Returns the log file that a path from `PodDirectory.logPath` refers to.
-  static func resolveLogPath(_ path: String) -> String {
-    if case .success(let target) = Result(catching: { try Files.linkTarget(path) }) {
-      return target
-    }
-    return path
-  }
+  static func resolveLogPath(_ path: String) -> String { (try? Files.linkTarget(path)) ?? path }
 
   /// Returns the rotated files of a log file, oldest first.
   static func rotatedFiles(of path: String) throws(Errno) -> [String] {
@@ -43,12 +37,7 @@ struct PodLogFiles {
   /// Returns the pod directory that a directory in `/var/log/pods` belongs to, or nil if another
   /// program, such as a kubelet, created it.
   static func owningPodDirectory(of directory: String) -> String? {
-    do throws(Errno) {
-      let file = try Files.open(directory + "/.owner", [.read, .noFollow, .nonblocking])
-      return try file.read(4096, at: 0).text
-    } catch {
-      return nil
-    }
+    try? Files.open(directory + "/.owner", [.read, .noFollow, .nonblocking]).read(4096, at: 0).text
   }
 
   /// The pod's location in `/var/log/pods`, if that directory exists and belongs to this pod.
@@ -188,7 +177,7 @@ struct PodLogFiles {
       let link = "\(linksDirectory)/\(name)"
       let target = resolveLogPath(link)
       guard target.hasPrefix(bytes: directory + "/"), isObsolete(target) else { continue }
-      try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(link) }
+      try Files.removeIfExists(link)
     }
   }
 

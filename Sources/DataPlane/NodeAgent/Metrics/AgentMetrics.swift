@@ -15,7 +15,7 @@ final class AgentMetrics {
   private let startDurations: Histogram
   /// When each pod was first seen, for the pods whose containers have not all started yet.
   private var firstSeenTimes: [String: Instant] = [:]
-  /// The starting pods whose observed state has changed since the core's last step.
+  /// The starting pods with a change of observed state that `AgentCore` has not processed yet.
   private var changedPods: Set<String> = []
 
   private static let startSecondsBounds = [0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 300, 1800]
@@ -48,12 +48,8 @@ final class AgentMetrics {
       "kubelet_certificate_manager_\(role)_ttl_seconds",
       help: "Seconds until the node agent's \(role) certificate expires."
     ) {
-      do {
-        let expiry = try Certificate(pem: Files.read(path)).notAfter
-        return Double(expiry.milliseconds - Machine.wallTime().milliseconds) / 1000
-      } catch {
-        return .nan
-      }
+      guard let expiry = try? Certificate(pem: Files.read(path)).notAfter else { return .nan }
+      return Double(expiry.milliseconds - Machine.wallTime().milliseconds) / 1000
     }
   }
 
@@ -93,7 +89,7 @@ final class AgentMetrics {
     if firstSeenTimes[uid] != nil { changedPods.insert(uid) }
   }
 
-  /// Call this after each step of the core, which has then processed the changed states.
+  /// Call this after each `AgentCore.step`, which has then processed the changed observed states.
   func coreDidStep() {
     for uid in exchange(&changedPods, with: []) where host.core.haveAllContainersStarted(uid) {
       guard let firstSeen = firstSeenTimes.removeValue(forKey: uid) else { continue }

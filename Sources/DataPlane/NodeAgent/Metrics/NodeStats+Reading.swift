@@ -3,8 +3,7 @@ import Linux
 import NodeAgentCore
 
 extension NodeStats {
-  /// Reads the kernel's counters. It can run on any thread. Containers that have just exited are
-  /// omitted.
+  /// Reads the kernel's counters, on any thread. Containers that have just exited are omitted.
   static func read(_ pods: [RunningPod], podsDirectory: String) throws(Errno) -> NodeStats {
     let home = try ParentCgroup.discover()
     let sample = try UsageSample.read(pods.flatMap(\.containers), podsDirectory: podsDirectory)
@@ -53,8 +52,7 @@ extension NodeStats {
 extension VolumeStats {
   /// Reads the file system at the path, which may block. Returns nil if that fails.
   static func read(at path: String) -> VolumeStats? {
-    guard let space = try? Files.fileSystemSpace(path) else { return nil }
-    return VolumeStats(space)
+    try? VolumeStats(Files.fileSystemSpace(path))
   }
 
   fileprivate init(_ space: FileSystemSpace) {

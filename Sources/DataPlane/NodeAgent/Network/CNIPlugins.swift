@@ -13,9 +13,8 @@ struct CNIPlugins {
   private static let timeout = Duration.seconds(60)
   private static let statusTimeout = Duration.seconds(5)
 
-  /// Reads the node's CNI chain. Returns nil if the node uses the built-in network. The directory
-  /// is read for each pod, because a network add-on usually writes its file while the node is
-  /// running.
+  /// Reads the node's CNI chain; nil if the node uses the built-in network. The directory is read
+  /// for each pod, because a network add-on usually writes its file while the node is running.
   static func readConfiguredChain(
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
@@ -30,9 +29,8 @@ struct CNIPlugins {
           + "that directory")
     }
     let path = directory + "/" + name
-    let bytes = try withHostFailure(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
     return try CNIChain(
-      parsing: bytes, path: path, ports: pod?.ports ?? [],
+      parsing: HostFiles.read(path), path: path, ports: pod?.ports ?? [],
       bandwidth: pod?.bandwidth ?? PodBandwidth(), settings: settings)
   }
 

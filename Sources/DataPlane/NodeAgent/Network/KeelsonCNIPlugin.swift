@@ -7,8 +7,7 @@ import NodeAgentCore
 /// The CNI plugin `keelson`: the `keelson` program, run with `CNI_COMMAND` and no arguments.
 ///
 /// The state is in `DATADIR/NETWORK/MODE-NETNS`, where NETNS identifies the caller's network
-/// namespace, because several nodes may share a file system. A lock on the directory serializes
-/// calls.
+/// namespace, because several nodes may share a file system. A directory lock serializes calls.
 ///
 ///     attachments/LINK    a `CNIAttachmentRecord`, written before the host is changed
 ///     network/            see `NodeRouter`
@@ -96,9 +95,7 @@ public struct KeelsonCNIPlugin {
   @discardableResult
   private func withLock<Value>(_ body: () throws(HostFailure) -> Value) throws(CNIError) -> Value {
     try withErrorCode(with: .operationFailed) { () throws(HostFailure) in
-      try withHostFailure(to: "create \(recordDirectory)") { () throws(Errno) in
-        try Files.makeDirectories(recordDirectory)
-      }
+      try HostFiles.makeDirectories(recordDirectory)
       return try withDirectoryLock(directory, body)
     }
   }
@@ -160,7 +157,7 @@ public struct KeelsonCNIPlugin {
         let exists = try Self.findInterface(record.link.name) != nil
         guard isSelected(record.attachment) || !exists else { continue }
         if request.mode == .routed { try router.disconnect(record.link) }
-        try SmallStateFile.remove(at: recordPath(record.link))
+        try HostFiles.removeTree(recordPath(record.link))
       } catch {
         failure = failure ?? error
       }
@@ -211,9 +208,7 @@ public struct KeelsonCNIPlugin {
     let family = address.family
     let assigned = try pod.dump(LinkAddress.listRequest(family)) { try LinkAddress($0) }
     guard assigned.contains(where: { $0.address == address && $0.linkIndex == containerSide.index })
-    else {
-      return "the address \(address) of the container"
-    }
+    else { return "the address \(address) of the container" }
     guard host.route(to: address)?.linkIndex == hostSide.index else {
       return "the host's route to \(address)"
     }
@@ -228,10 +223,7 @@ public struct KeelsonCNIPlugin {
   private func recordPath(_ link: PodLink) -> String { recordDirectory + "/" + link.name }
 
   private func readRecords() throws(HostFailure) -> [CNIAttachmentRecord] {
-    let names = try withHostFailure(to: "list \(recordDirectory)") { () throws(Errno) in
-      try Files.list(recordDirectory)
-    }
-    return try names.sorted().map { name throws(HostFailure) in
+    try HostFiles.list(recordDirectory).sorted().map { name throws(HostFailure) in
       try SmallStateFile.read(
         at: recordDirectory + "/" + name, as: CNIAttachmentRecord.init(decoding:))
     }.compactMap { $0 }
@@ -246,9 +238,7 @@ public struct KeelsonCNIPlugin {
   ) throws(HostFailure) -> NetworkLink? {
     try withHostFailure(to: "look up the interface \(name) in \(namespace)") { () throws(Errno) in
       var kernel = try NetlinkSocket.openRouteSocket(in: namespace)
-      return try ignoringErrno(.noDevice) { () throws(Errno) in
-        try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
-      }
+      return try kernel.link(named: name)
     }
   }
 }

@@ -17,6 +17,15 @@ extension NetlinkSocket {
     var kernel = try NetlinkSocket(.route)
     try ignoringErrno(expected) { () throws(Errno) in try kernel.sendRequests([request]) }
   }
+
+  /// Removes a link of the host, if it exists.
+  static func removeLink(named name: String) throws(Errno) {
+    try performChange(NetworkLink.deleteRequest(named: name), ignoring: .noDevice)
+  }
+
+  mutating func existingLink(named name: String) throws(Errno) -> NetworkLink {
+    try reply(to: NetworkLink.getRequest(named: name), NetworkLink.init)
+  }
 }
 
 extension Files {

@@ -23,9 +23,8 @@ public final class NetworkCheckPods: Sendable {
   /// released or the process exits.
   public init(_ settings: NetworkSettings, directory: String) throws(HostFailure) {
     try Self.removeLinks()
-    let (range, router) = (
-      settings.families[0].podRange, NodeRouter(settings, nodeDirectory: directory)
-    )
+    let range = settings.families[0].podRange
+    let router = NodeRouter(settings, nodeDirectory: directory)
     let hostBits = (UInt32(1) << UInt32(32 - max(range.prefixLength, 1))) - 1
     func pod(_ link: String, at address: IPAddress) throws(HostFailure) -> TestPod {
       try withHostFailure(to: "create a test pod") { () throws(Errno) in
@@ -39,8 +38,7 @@ public final class NetworkCheckPods: Sendable {
     server = try pod(Self.linkNames[0], at: Self.serverAddress(in: range))
     client = try pod(Self.linkNames[1], at: range.last)
     namespace = server.namespacePath
-    // Rate-limit connections from ordinary pods, so that they cannot keep the listening process
-    // busy.
+    // Rate-limit connections from ordinary pods, so that they cannot keep the listener busy.
     let (mask, table) = (IPv4Address(bits: hostBits), NFTable(name: "probe", family: .v4))
     let script = """
       table ip probe {
@@ -81,7 +79,7 @@ public final class NetworkCheckPods: Sendable {
   public static func removeLinks() throws(HostFailure) {
     for name in linkNames {
       try withHostFailure(to: "remove the veth pair \(name)") { () throws(Errno) in
-        try NetlinkSocket.performChange(NetworkLink.deleteRequest(named: name), ignoring: .noDevice)
+        try NetlinkSocket.removeLink(named: name)
       }
     }
   }
@@ -103,8 +101,7 @@ public final class NetworkCheckPods: Sendable {
   /// Connects to a node's server from `pod`, or else from the calling thread's namespace. Returns
   /// that node's Ingress ports, or nil if the connection works but the server is too busy.
   public static func requestIngressPorts(_ address: IPAddress, from pod: TestPod?)
-    throws(HostFailure)
-    -> [UInt16]?
+    throws(HostFailure) -> [UInt16]?
   {
     let endpoint = IPEndpoint(address, port: port)
     var response: [UInt8] = []

@@ -4,8 +4,7 @@ import Netlink
 import NodeAgentCore
 import NodeNetworkCore
 
-/// Runs a `NetworkProbe` query in the network namespace of the node or a pod. It may block for
-/// seconds.
+/// Runs a `NetworkProbe` in the network namespace of the node or a pod. It may block for seconds.
 struct NetworkInspector: Sendable {
   /// Nil for the node itself.
   let pod: PodDirectory?
@@ -56,19 +55,16 @@ struct NetworkInspector: Sendable {
   /// Returns the listening sockets in the network namespace of the calling thread.
   static func listeningEndpoints(of transport: IPProtocol) throws(Errno) -> [IPEndpoint] {
     let path = "/proc/thread-self/net/" + transport.description.lowercased()
-    let texts = try [path, path + "6"].filter(Files.exists).map { path throws(Errno) in
-      try Files.read(path)
-    }
+    let texts = try [path, path + "6"].filter(Files.exists).map(Files.read)
     return texts.flatMap { ListeningSocketParser.parseEndpoints(in: $0.text, of: transport) }
   }
 
   static func connect(to endpoint: IPEndpoint) throws(Errno) -> Socket {
     let socket = try Socket.connect(to: SocketAddress(endpoint))
-    var epoll = try Epoll()
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.add(socket.rawValue, .writable, data: 0)
-    try epoll.wait(milliseconds: connectMillisecondsMax, into: &events)
-    if events.isEmpty { throw .timedOut }
+    guard
+      try Epoll.wait(for: .writable, on: socket.rawValue, milliseconds: connectMillisecondsMax)
+        != nil
+    else { throw .timedOut }
     try socket.throwPendingError()
     return socket
   }

@@ -5,9 +5,8 @@ import NodeAgentCore
 import NodeNetworkCore
 import StoreClient
 
-/// Runs a `PolicyCore` alongside the agent's core. It withholds a pod's addresses from the agent's
-/// core until the pod's network policies are in the kernel. All methods must be called on the
-/// loop's thread.
+/// Runs a `PolicyCore`, and withholds a pod's addresses from `AgentCore` until the pod's network
+/// policies are in the kernel. Use it only on the loop's thread.
 final class NetworkPolicyEnforcer {
   private let host: CoreHost<PolicyCore>
   private let storeCaller: StoreEffectExecutor
@@ -21,7 +20,7 @@ final class NetworkPolicyEnforcer {
   /// The latest contents of the disk cache, if they have not been saved yet.
   private var unsaved: Bytes??
   /// Commands that are delayed until the given number of cache saves have finished.
-  private var delayed: (orders: [IPFamily: PolicyCore.KernelCommand], saves: Int)?
+  private var delayed: (commands: [IPFamily: PolicyCore.KernelCommand], saves: Int)?
 
   static func cachePath(in nodeDirectory: String) -> String { nodeDirectory + "/network-policies" }
 
@@ -52,7 +51,7 @@ final class NetworkPolicyEnforcer {
     host.enqueue(.cached((try? Files.read(cachePath)) ?? Bytes()))
   }
 
-  /// Tracks the node's pods by observing the effects of the agent's core.
+  /// Tracks the node's pods by observing the effects of `AgentCore`.
   func observe(_ effect: AgentCore.Effect) {
     if case .runtime(.saveSpec(let uid, let spec)) = effect {
       host.enqueue(.podUpdated(uid: uid, spec.value))
@@ -71,7 +70,7 @@ final class NetworkPolicyEnforcer {
     host.enqueue(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
   }
 
-  /// The table is left in place, so the policies stay enforced.
+  /// Leaves the nftables tables in place, so that the policies stay enforced.
   func close() {
     host.close()
     storeCaller.close()
@@ -113,7 +112,7 @@ final class NetworkPolicyEnforcer {
       }
       isSaving = false
       delayed?.saves -= 1
-      if delayed?.saves == 0, let commands = delayed.take()?.orders { applyCommands(commands) }
+      if delayed?.saves == 0, let commands = delayed.take()?.commands { applyCommands(commands) }
       savePendingCache()
     }
   }
@@ -127,8 +126,7 @@ final class NetworkPolicyEnforcer {
       }
       return nil
     } catch {
-      // The old cache may allow too much. An empty file counts as corrupt, so no pod starts with
-      // it.
+      // The old cache may allow too much. An empty one counts as corrupt, so no pod starts with it.
       try? Files.open(path, [.write, .create, .truncate], mode: 0o600).sync()
       return error
     }

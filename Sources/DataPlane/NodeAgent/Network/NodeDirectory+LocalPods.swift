@@ -17,9 +17,9 @@ extension NodeDirectory {
     return found
   }
 
-  private static func listeningPorts(in namespace: String) throws(Errno) -> [IPProtocol: Set<
-    UInt16
-  >] {
+  private static func listeningPorts(in namespace: String) throws(Errno)
+    -> [IPProtocol: Set<UInt16>]
+  {
     try Namespaces.withNamespace(network: namespace) { () throws(Errno) in
       var ports: [IPProtocol: Set<UInt16>] = [:]
       for transport in [IPProtocol.tcp, .udp] {

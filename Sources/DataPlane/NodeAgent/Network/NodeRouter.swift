@@ -83,8 +83,7 @@ final class NodeRouter: Sendable {
     connected.withLock { $0[link.name] = (link, addresses) }
   }
 
-  /// Adds the rules that drop unencrypted traffic of pods that CNI plugins connect. Does nothing
-  /// without WireGuard.
+  /// With WireGuard, adds the rules that drop unencrypted traffic of pods that CNI plugins connect.
   func dropUnencryptedCNIPodTraffic() throws(HostFailure) {
     for routing in pluginRoutings { try prepareHost(for: routing) }
   }
@@ -131,19 +130,14 @@ final class NodeRouter: Sendable {
     // Close the ports first, so that they never forward to an address that another pod may get.
     try PodHostPorts(link: link).close()
     try withHostFailure(to: "remove the veth pair \(link.name)") { () throws(Errno) in
-      try NetlinkSocket.performChange(
-        NetworkLink.deleteRequest(named: link.name), ignoring: .noDevice)
+      try NetlinkSocket.removeLink(named: link.name)
     }
   }
 
-  /// Removes the node's tables and routes. IP forwarding stays on, because other software may rely
-  /// on it.
+  /// Removes the node's tables and routes. IP forwarding stays on, as other software may need it.
   func removeTablesAndRoutes() throws(HostFailure) {
     guard Files.exists(directory) else { return }
-    let names = try withHostFailure(to: "list \(directory)") { () throws(Errno) in
-      try Files.list(directory)
-    }
-    for name in names where !name.hasPrefix(Self.lastAddressName) {
+    for name in try HostFiles.list(directory) where !name.hasPrefix(Self.lastAddressName) {
       let path = directory + "/" + name
       if let routing = try SmallStateFile.read(at: path, as: NodeRouting.init(decoding:)) {
         try NFTable(routing).remove()
@@ -151,15 +145,14 @@ final class NodeRouter: Sendable {
           try NetlinkSocket.performChange(routing.unreachable.deletion, ignoring: .noProcess)
         }
       }
-      try SmallStateFile.remove(at: path)
+      try HostFiles.removeTree(path)
     }
   }
 
   private func prepareHost(for routing: NodeRouting) throws(HostFailure) {
     try prepared.withLock { prepared throws(HostFailure) in
       let table = NFTable(routing)
-      // Check this first, so that a kernel without nftables fails before anything needs cleaning
-      // up.
+      // Look up the table first, so that a kernel without nftables fails before any change.
       if try table.exists(), prepared.contains(routing) { return }
       let isForPlugins = pluginRoutings.contains(routing)
       // The pod routes would make an overlapping host network unreachable. A CNI plugin's own
@@ -173,9 +166,7 @@ final class NodeRouter: Sendable {
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
-      try withHostFailure(to: "create \(directory)") { () throws(Errno) in
-        try Files.makeDirectories(directory)
-      }
+      try HostFiles.makeDirectories(directory)
       try SmallStateFile.write(routing.encoded, at: directory + "/" + routing.table)
       try withHostFailure(to: "set up routing for \(routing.range) on this host") {
         () throws(Errno) in

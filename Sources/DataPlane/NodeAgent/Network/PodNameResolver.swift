@@ -11,7 +11,7 @@ struct PodNameResolver {
   let family: IPFamily
 
   private static let timeout = Duration.seconds(1)
-  /// The limit is needed because the pod can write to `hosts` and `resolv.conf`.
+  /// The size limit for `hosts` and `resolv.conf`, to which the pod can write.
   private static let fileBytesMax = 1 << 20
 
   func resolve(_ name: String) throws(Errno) -> NetworkProbe.Response {

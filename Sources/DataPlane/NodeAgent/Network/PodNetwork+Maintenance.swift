@@ -56,12 +56,7 @@ extension PodNetwork {
 
   private func attachedSandboxIDs() throws(HostFailure) -> [String] {
     let root = lockDirectory
-    var nodes = [nodePath]
-    if root != nodePath {
-      nodes = try withHostFailure(to: "list \(root)") { () throws(Errno) in
-        try Files.list(root).map { root + "/" + $0 }
-      }
-    }
+    let nodes = root == nodePath ? [nodePath] : try HostFiles.list(root).map { root + "/" + $0 }
     var ids: [String] = []
     for node in nodes {
       for sandbox in try NodeDirectory(node).listPodDirectories().map(PodSandbox.init) {
@@ -76,15 +71,13 @@ extension PodNetwork {
   }
 
   private func runCNICheck(_ sandbox: PodSandbox) -> PodEventRecord? {
-    guard
-      case .success(let attachment?) = Result(catching: { try sandbox.readNetworkAttachment() }),
-      let chain = attachment.chain, chain.allows(.check)
+    guard let attachment = try? sandbox.readNetworkAttachment(), let chain = attachment.chain,
+      chain.allows(.check)
     else { return nil }
     do throws(HostFailure) {
       try withDirectoryLock(sandbox.path) { () throws(HostFailure) in
         guard try sandbox.readNetworkAttachment() == attachment,
-          let result = try SmallStateFile.read(
-            at: sandbox.resultPath, as: PodNetworkResult.init(decoding:)),
+          let result = try sandbox.readNetworkResult(),
           let namespace = try sandbox.networkNamespacePath(ofSandbox: attachment.sandboxID)
         else { return }
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).runCheckCommand(

@@ -68,23 +68,13 @@ public final class PodNetwork: Sendable {
 
   /// Returns the addresses of a connected pod, or none if its result file is corrupt.
   static func addresses(of pod: PodDirectory) -> [String] {
-    do {
-      let path = PodSandbox(pod).resultPath
-      return try SmallStateFile.read(at: path, as: PodNetworkResult.init(decoding:))?.addresses
-        ?? []
-    } catch {
-      return []
-    }
+    (try? PodSandbox(pod).readNetworkResult()?.addresses) ?? []
   }
 
   /// Returns a warning if a connected pod has bandwidth annotations that are not enforced.
   static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodEventRecord? {
     guard !spec.bandwidth.isEmpty else { return nil }
-    do {
-      return spec.bandwidthWarning(chain: try PodSandbox(pod).readNetworkAttachment()?.chain)
-    } catch {
-      return spec.bandwidthWarning(chain: nil)
-    }
+    return spec.bandwidthWarning(chain: try? PodSandbox(pod).readNetworkAttachment()?.chain)
   }
 
   func drainDNSWarnings() -> [PodEventRecord] {
@@ -94,9 +84,7 @@ public final class PodNetwork: Sendable {
   /// Disconnects the pod, using only its state files.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let podSandbox = PodSandbox(pod)
-    let result = try SmallStateFile.read(
-      at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
-    try resolvers.removeLinks(addresses: result?.addresses ?? [])
+    try resolvers.removeLinks(addresses: podSandbox.readNetworkResult()?.addresses ?? [])
     // After the rename, `attach` no longer treats the pod as connected, but a repeated DEL can
     // still read the result.
     try withHostFailure(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
@@ -106,12 +94,11 @@ public final class PodNetwork: Sendable {
     if let attachment = try podSandbox.readNetworkAttachment() {
       try undoAttachment(attachment, in: podSandbox)
     }
-    try SmallStateFile.remove(at: podSandbox.previousResultPath)
-    try SmallStateFile.remove(at: podSandbox.attachmentPath)
+    try HostFiles.removeTree(podSandbox.previousResultPath)
+    try HostFiles.removeTree(podSandbox.attachmentPath)
   }
 
-  /// Restores tables and routes that other software has removed. It may run concurrently with any
-  /// other call.
+  /// Restores tables and routes that other software has removed. Other calls may run concurrently.
   func repairTablesAndRoutes() throws(HostFailure) {
     try bridgeFilter.enableSysctls()
     try router.repairTablesAndRoutes()
@@ -139,13 +126,9 @@ public final class PodNetwork: Sendable {
   /// Returns the addresses of an already connected pod, and restores any missing rules.
   private func restoreExistingAttachment(
     _ podSandbox: PodSandbox, sandboxID: String, namespace: String
-  )
-    throws(HostFailure) -> [String]?
-  {
+  ) throws(HostFailure) -> [String]? {
     guard let attachment = try podSandbox.readNetworkAttachment(),
-      attachment.sandboxID == sandboxID,
-      let result = try SmallStateFile.read(
-        at: podSandbox.resultPath, as: PodNetworkResult.init(decoding:))
+      attachment.sandboxID == sandboxID, let result = try podSandbox.readNetworkResult()
     else { return nil }
     if attachment.chain == nil {
       try router.adoptConnectedPod(
@@ -159,8 +142,7 @@ public final class PodNetwork: Sendable {
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
     {
-      // Ignore errors, because the pod must keep running on a full disk, and it works without these
-      // links.
+      // Ignore errors, because the links are optional and the pod must keep running on a full disk.
       try? resolvers.addLinks(podSandbox, of: attachment.pod, addresses: result.addresses)
     }
     return result.addresses
@@ -206,5 +188,9 @@ extension PodSandbox {
 
   func readNetworkAttachment() throws(HostFailure) -> PodAttachment? {
     try SmallStateFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))
+  }
+
+  func readNetworkResult() throws(HostFailure) -> PodNetworkResult? {
+    try SmallStateFile.read(at: resultPath, as: PodNetworkResult.init(decoding:))
   }
 }

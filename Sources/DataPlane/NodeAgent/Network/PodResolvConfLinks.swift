@@ -29,8 +29,7 @@ public struct PodResolvConfLinks: Sendable {
         do throws(Errno) {
           try Files.makeHardLink(link, to: sandbox.resolverPath)
         } catch .crossesDevices, .notFound {
-          // The link is optional: without the search list, the pod's lookups only take more
-          // queries.
+          // The link is optional: without the search list, lookups only take more queries.
         }
       }
     }
@@ -38,7 +37,7 @@ public struct PodResolvConfLinks: Sendable {
 
   func removeLinks(addresses: [String]) throws(HostFailure) {
     for link in linkPaths(addresses).flatMap({ [$0, $0 + ".pod"] }) {
-      try SmallStateFile.remove(at: link)
+      try HostFiles.removeTree(link)
     }
   }
 

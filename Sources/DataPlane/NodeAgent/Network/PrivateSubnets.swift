@@ -95,7 +95,7 @@ struct PrivateSubnets {
       try Namespaces.withNamespace(network: network) { () throws(Errno) in
         try IPStack.setIPv6(address.family == .v6, onLink: name)
       }
-      let index = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init).index
+      let index = try kernel.existingLink(named: name).index
       try kernel.sendRequests([
         NetworkLink.linkUpRequest(index: index),
         NetworkLink.addAddressRequest(
@@ -114,8 +114,8 @@ struct PrivateSubnets {
           named: bridge, hardwareAddress: PodLink.gatewayHardwareAddress, mtu: mtu)
       ])
     }
-    let master = try kernel.reply(to: NetworkLink.getRequest(named: bridge), NetworkLink.init).index
-    let port = try kernel.reply(to: NetworkLink.getRequest(named: name), NetworkLink.init).index
+    let master = try kernel.existingLink(named: bridge).index
+    let port = try kernel.existingLink(named: name).index
     try kernel.sendRequests([
       NetworkLink.linkUpRequest(index: master),
       NetworkLink.joinBridgeRequest(index: port, bridge: master),

@@ -35,9 +35,7 @@ public final class TestPodNetwork {
   public func removeAllPods() throws(HostFailure) {
     while let link = links.popLast() { try router.disconnect(link) }
     try router.removeTablesAndRoutes()
-    try withHostFailure(to: "remove \(directory)") { () throws(Errno) in
-      try Mounts.removeTree(directory)
-    }
+    try HostFiles.unmountAndRemoveTree(directory)
   }
 }
 
@@ -113,10 +111,6 @@ public final class TestPod: Sendable {
   static func wait(for interest: Epoll.Readiness, on descriptor: Int32) throws(Errno)
     -> Epoll.Readiness?
   {
-    var epoll = try Epoll()
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.add(descriptor, interest, data: 0)
-    try epoll.wait(milliseconds: 2000, into: &events)
-    return events.first?.readiness
+    try Epoll.wait(for: interest, on: descriptor, milliseconds: 2000)
   }
 }

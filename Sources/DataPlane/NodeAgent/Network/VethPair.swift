@@ -20,8 +20,7 @@ struct VethPair {
     try peerNamespace.close()
     self.namespace = namespace
     podInterface = link.podInterface
-    hostIndex = try kernel.reply(to: NetworkLink.getRequest(named: link.name), NetworkLink.init)
-      .index
+    hostIndex = try kernel.existingLink(named: link.name).index
     try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
       try Files.enableSysctl("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
@@ -82,8 +81,7 @@ struct VethPair {
       }
     }
     var kernel = try NetlinkSocket.openRouteSocket(in: namespace)
-    let index = try kernel.reply(to: NetworkLink.getRequest(named: podInterface), NetworkLink.init)
-      .index
+    let index = try kernel.existingLink(named: podInterface).index
     let requests = addresses.flatMap { address in
       let (family, gateway) = (address.family, PodLink.gatewayAddress(address.family))
       return [

@@ -6,8 +6,7 @@ import NodeAgentCore
 struct Cgroup: Sendable {
   let version: CgroupVersion
   let directories: [String]
-  /// The directories that contain the files of the `memory`, `cpu`, `cpuacct` and `pids`
-  /// controllers.
+  /// The directory of each of the controllers `memory`, `cpu`, `cpuacct` and `pids`.
   let controllerDirectories: [String: String]
   /// The cgroup's path, relative to the root of a hierarchy.
   var name = ""
@@ -79,8 +78,7 @@ struct Cgroup: Sendable {
 
   /// Removes the cgroup and its descendants, and kills the processes that are still in them.
   func remove() throws(Errno) {
-    // A removed v1 cgroup lingers for a while, during which its parent's quota cannot be set below
-    // its own.
+    // A removed v1 cgroup lingers, and meanwhile its parent's quota cannot be set below its own.
     if version == .v1, hasControllerFile(version.quotaFile) {
       try write(.init(version.quotaFile, "-1"))
     }
@@ -113,10 +111,7 @@ struct Cgroup: Sendable {
         guard isMember(pid, of: directory) else { continue }
         try handle.signal(.kill)
         guard pid == members.last else { continue }
-        var epoll = try Epoll()
-        try epoll.add(handle.rawValue, .readable, data: 0)
-        var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-        try epoll.wait(milliseconds: 20, into: &events)
+        try Epoll.wait(for: .readable, on: handle.rawValue, milliseconds: 20)
       } catch {
         if error != .noProcess { throw error }
       }
@@ -164,7 +159,5 @@ struct Cgroup: Sendable {
 extension Files {
   /// Reads a file in /proc or /sys. Returns an empty string if the kernel lacks the feature, or if
   /// the process or cgroup no longer exists.
-  static func readKernelFile(_ path: String) -> String {
-    (try? read(path).text) ?? ""
-  }
+  static func readKernelFile(_ path: String) -> String { (try? read(path).text) ?? "" }
 }

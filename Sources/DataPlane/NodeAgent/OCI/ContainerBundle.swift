@@ -49,8 +49,7 @@ struct ContainerBundle: Sendable {
     plan.qosClass = qosClass
     plan.processNamespace = processNamespace
     plan.seccomp = try seccompProfile(for: oci.security)
-    plan.accounts = ImageAccounts(
-      passwd: try root.readText(of: "/etc/passwd"), group: try root.readText(of: "/etc/group"))
+    plan.accounts = try root.readAccounts()
     plan.volumes = mounts
     plan.devices = try
       (oci.edits.deviceNodes + VolumeDirectories(directory).deviceNodes(oci.blockDevices))
@@ -75,20 +74,16 @@ struct ContainerBundle: Sendable {
 
   /// Reads the accounts again, because many images create or renumber their user when they start.
   private func readCurrentAccounts() throws(HostFailure) -> ImageAccounts {
-    guard
-      let rootPath = (try? JSONValue(parsing: Files.read(path + "/config.json")))?["root"]?["path"]?
-        .string
-    else {
+    let configuration = try? JSONValue(parsing: Files.read(path + "/config.json"))
+    guard let rootPath = configuration?["root"]?["path"]?.string else {
       throw HostFailure("cannot read the OCI bundle \(path)")
     }
-    let root = ContainerRootFileSystem(path: rootPath, bundle: path)
-    return ImageAccounts(
-      passwd: try root.readText(of: "/etc/passwd"), group: try root.readText(of: "/etc/group"))
+    return try ContainerRootFileSystem(path: rootPath, bundle: path).readAccounts()
   }
 
   func readProcessSettings() throws(HostFailure) -> ContainerProcessSettings {
     let file = path + "/process"
-    let bytes = try withHostFailure(to: "read \(file)") { () throws(Errno) in try Files.read(file) }
+    let bytes = try HostFiles.read(file)
     do { return try ContainerProcessSettings(decoding: bytes) } catch {
       throw HostFailure(PodDirectoryError.contents(path: file, error).message)
     }

@@ -46,9 +46,7 @@ struct ContainerCgroups: Sendable {
     let pod = pod
     let (missing, isInUse) = try withHostFailure(
       to: "create the cgroup \(ParentCgroup.path)/\(name)"
-    ) {
-      () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups())
-    }
+    ) { () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups()) }
     if let message = missing.compactMap(\.enforcementError).first { throw HostFailure(message) }
     let values = CgroupValues(resources.total)
     try pod.setLimits(isInUse ? values.withLimitsRaised(to: pod.values) : values)
@@ -79,11 +77,6 @@ struct ContainerCgroups: Sendable {
       try cgroup(container: name).setLimits(CgroupValues(resources))
     }
     try pod.setLimits(CgroupValues(resources.total))
-  }
-
-  /// Call this before the container's cgroup is removed.
-  func wasOOMKilled(container: String) -> Bool {
-    cgroup(container: container).outOfMemoryKills > 0
   }
 
   func remove(container: String) throws(HostFailure) {

@@ -34,17 +34,13 @@ struct ContainerRootFileSystem {
     if let users {
       lower = try withHostFailure(
         to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)"
-      ) {
-        () throws(Errno) in try createIDMappedMounts(lower, into: users)
-      }
+      ) { () throws(Errno) in try createIDMappedMounts(lower, into: users) }
     }
     try withHostFailure(
       to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)"
-    ) {
-      () throws(Errno) in
-      let (upper, work) = (
-        (persistentLayer ?? bundle) + "/upper", (persistentLayer ?? bundle) + "/work"
-      )
+    ) { () throws(Errno) in
+      let upper = (persistentLayer ?? bundle) + "/upper"
+      let work = (persistentLayer ?? bundle) + "/work"
       for directory in [path, upper, work] { try Files.makeDirectories(directory) }
       try Files.setMode(upper, 0o755)
       try Files.setOwner(upper, user: users?.firstHostID, group: users?.firstHostID)
@@ -62,6 +58,10 @@ struct ContainerRootFileSystem {
       // The overlay keeps its own references to the idmapped mounts.
       try Mounts.removeTree(bundle + "/layers")
     }
+  }
+
+  func readAccounts() throws(HostFailure) -> ImageAccounts {
+    ImageAccounts(passwd: try readText(of: "/etc/passwd"), group: try readText(of: "/etc/group"))
   }
 
   /// Returns the contents of a file in the image, or an empty string if it does not exist.
@@ -141,8 +141,7 @@ struct ContainerRootFileSystem {
 
   /// An overlay cannot be idmapped itself, but its layers can.
   private func createIDMappedMounts(_ layers: [String], into users: Sandbox.UserNamespace)
-    throws(Errno)
-    -> [String]
+    throws(Errno) -> [String]
   {
     let namespace = try Files.open(users.path, .read)
     var mapped: [String] = []

@@ -5,7 +5,6 @@ import NodeAgentCore
 /// Creates cgroups for pods that run as host processes: one for each process, in each writable
 /// hierarchy. If no hierarchy is writable, the processes run without cgroups.
 struct HostProcessCgroups {
-  typealias Group = Cgroup
 
   private let parent: ParentCgroup
   /// Whether each kind of limit can be enforced on this host.
@@ -46,10 +45,8 @@ struct HostProcessCgroups {
       }
   }
 
-  /// Creates the cgroup of a process and sets the enforceable limits. `name` must be unique on the
-  /// host.
-  func createCgroup(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) -> Group
-  {
+  /// Creates a process's cgroup, with the enforceable limits. `name` must be unique on the host.
+  func createCgroup(_ name: String, limits: ResourceLimits, pidsMax: Int64?) throws(Errno) {
     let group = parent.descendantCgroup(name)
     _ = try parent.createChild(name)
     var resources = ContainerResources()
@@ -59,15 +56,13 @@ struct HostProcessCgroups {
       try group.write(setting)
     }
     if limitsPIDs { try group.write(.pidLimit(pidsMax)) }
-    return group
   }
 
-  func existingCgroup(_ name: String) -> Group { parent.descendantCgroup(name) }
+  func existingCgroup(_ name: String) -> Cgroup { parent.descendantCgroup(name) }
 
-  func remove(_ group: Group) throws(Errno) {
+  func remove(_ group: Cgroup) throws(Errno) {
     try group.remove()
     parent.removeIfEmpty()
   }
 
-  func oomKillCount(_ group: Group) -> Int { group.outOfMemoryKills }
 }

@@ -16,9 +16,8 @@ public struct OCIRuntime: Sendable {
   /// The NVIDIA GPU Operator installs its runtimes outside of PATH.
   private static let searchPath = SubprocessResult.searchPath + ":/usr/local/nvidia/toolkit"
 
-  /// Finds the default runtime, or the reason why this host cannot run containers. It changes
-  /// nothing on the host. It waits for a child process, so no other thread may reap children
-  /// concurrently.
+  /// Finds the default runtime, or why this host cannot run containers, without changing the host.
+  /// It waits for a child process, so no other thread may reap children concurrently.
   public static func find(
     nodeDirectory: String, handlers: RuntimeHandlers = .wellKnown
   ) -> Result<OCIRuntime, HostFailure> {
@@ -101,9 +100,7 @@ public struct OCIRuntime: Sendable {
     while !Files.exists(directory), directory != Files.directory(of: directory) {
       directory = Files.directory(of: directory)
     }
-    let space = try withHostFailure(to: "inspect \(directory)") { () throws(Errno) in
-      try Files.fileSystemSpace(directory)
-    }
+    let space = try HostFiles.fileSystemSpace(directory)
     guard space.fileSystem != overlayFileSystem else {
       throw HostFailure(
         "\(nodeDirectory) is on overlayfs, which cannot store container root file systems: "

@@ -23,8 +23,7 @@ struct ParentCgroup: Sendable {
     self.mounts = Set(mounts).sorted()
   }
 
-  /// Returns the parent cgroup in every hierarchy, because runc creates a container's cgroup in
-  /// each.
+  /// Returns the parent cgroup in every hierarchy, as runc creates a container's cgroup in each.
   static func discover() throws(Errno) -> ParentCgroup { try cached.get() }
 
   /// Discovered once per process, because the mount table grows with every pod.
@@ -76,8 +75,7 @@ struct ParentCgroup: Sendable {
     for directory in mounts.map({ $0 + Self.path }) {
       do throws(Errno) {
         // Keep a cgroup that an earlier release made accessible only to root. That release's
-        // supervisors may still be running, and would not enable the controllers again if they
-        // recreated the cgroup.
+        // supervisors may still run, and would recreate the cgroup without its controllers.
         if version == .v2, try Files.status(directory).mode != Self.mode { continue }
         try Files.removeDirectory(directory)
       } catch {
@@ -113,11 +111,9 @@ struct ParentCgroup: Sendable {
   }
 
   private static func makeDirectory(_ path: String) throws(Errno) {
-    do throws(Errno) {
+    try ignoringErrno(.exists) { () throws(Errno) in
       try Files.makeDirectory(path, mode: mode)
       try Files.setMode(path, mode)
-    } catch {
-      guard error == .exists else { throw error }
     }
   }
 }

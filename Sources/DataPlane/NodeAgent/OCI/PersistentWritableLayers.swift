@@ -26,9 +26,7 @@ struct PersistentWritableLayers: Sendable {
     throws(HostFailure) -> String?
   {
     guard let name = options.layerName else { return nil }
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in
-      try Files.makeDirectories(path, mode: 0o700)
-    }
+    try HostFiles.makeDirectories(path, mode: 0o700)
     guard let spec = try? pod.readSpec().map({ try JSONValue(parsing: $0.value) }) else {
       throw HostFailure("cannot read the desired state in \(pod.path)")
     }
@@ -50,8 +48,7 @@ struct PersistentWritableLayers: Sendable {
     }
   }
 
-  /// Records when the layer was last used, so that the next pod prefers it to the layer of a
-  /// removed replica.
+  /// Records when the layer was last used, so that the next pod prefers it to a removed replica's.
   static func markUsed(of layer: String) {
     // A full disk must not prevent a container from stopping.
     try? Files.open(layer + "/owner", .write).write(Bytes(owner(of: layer)))
@@ -114,9 +111,7 @@ struct PersistentWritableLayers: Sendable {
   /// state is unreadable.
   private func isLayerFree(_ layer: String) -> Bool {
     let pod = PodDirectory("\(node.podsPath)/\(Self.owner(of: layer))")
-    do { return try pod.readDesiredState()?.isReleased ?? !Files.exists(pod.attemptsPath) } catch {
-      return false
-    }
+    return (try? pod.readDesiredState()?.isReleased ?? !Files.exists(pod.attemptsPath)) ?? false
   }
 
   private static func owner(of layer: String) -> String {

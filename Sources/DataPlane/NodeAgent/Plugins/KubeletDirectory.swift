@@ -37,11 +37,7 @@ struct KubeletDirectory: Sendable {
   /// container reach the host. Call it before mounting anything there, which it would hide.
   func makeSharedMount() throws(HostFailure) {
     // The agent and several pod supervisors may do this at the same time.
-    let lock = try withHostFailure(to: "lock \(path)") { () throws(Errno) in
-      let file = try Files.open(path, [.read, .directory])
-      try file.lock()
-      return file
-    }
+    let lock = try HostFiles.lockDirectory(path)
     defer { extendLifetime(lock) }
     let propagation = BindMount.Propagation.bidirectional
     guard (try? propagation.checkSupported(at: path)) == nil else { return }
@@ -53,8 +49,7 @@ struct KubeletDirectory: Sendable {
     try propagation.makeSharedMountIfNeeded(at: path)
   }
 
-  /// This file exists if the directory was bind-mounted onto itself by `makeSharedMount`, not by an
-  /// administrator.
+  /// This file exists if `makeSharedMount`, not an administrator, bind-mounted the directory.
   private var bindMarkerPath: String { path + "/.keelson-bind" }
 
   /// Undoes `makeSharedMount`, unless the directory belongs to another node.
@@ -121,7 +116,7 @@ struct KubeletDirectory: Sendable {
     try lock.lock()
     if Files.exists(ownerLink) { return try Files.linkTarget(ownerLink) == node.path }
     guard !isUsedByKubelet else { return false }
-    try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(ownerLink) }
+    try Files.removeIfExists(ownerLink)
     try Files.makeSymbolicLink(ownerLink, to: node.path)
     try lock.sync()
     return true

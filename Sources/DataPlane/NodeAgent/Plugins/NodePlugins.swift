@@ -25,9 +25,8 @@ final class NodePlugins {
     throws(Errno)
   {
     self.loop = loop
-    let (kubelet, client) = (
-      try KubeletDirectory.create(for: node, logger: logger), PluginClient(loop: loop)
-    )
+    let kubelet = try KubeletDirectory.create(for: node, logger: logger)
+    let client = PluginClient(loop: loop)
     workers = try WorkerPool(threads: 256)
     watches = DevicePluginWatches(client: client, logger: logger)
     devices = try DevicePlugins(node, client: client, watches: LoopBound(watches, on: loop))

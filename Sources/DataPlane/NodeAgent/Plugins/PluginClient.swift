@@ -48,9 +48,7 @@ struct PluginClient: Sendable {
 
   func waitSynchronously<Value: Sendable>(
     for start: @escaping @Sendable (@escaping (Value) -> Void) -> Void
-  )
-    throws(HostFailure) -> Value
-  {
+  ) throws(HostFailure) -> Value {
     try withHostFailure(to: "wait for a response") { () throws(Errno) in try loop.wait(for: start) }
   }
 

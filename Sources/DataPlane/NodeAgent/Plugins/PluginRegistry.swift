@@ -128,8 +128,7 @@ final class PluginRegistry {
     if hasRemoved { onChange() }
   }
 
-  /// Reports the DRA drivers that do not register again, and schedules the next probe of the
-  /// others.
+  /// Reports the DRA drivers that do not register again, and schedules a probe of the others.
   private func monitorDrivers() {
     for name in knownDrivers.subtracting(draDrivers.keys) {
       _ = client.loop.schedule(after: Self.driverRestartTime) { [weak self] in
@@ -202,8 +201,7 @@ final class PluginRegistry {
     case (.registering(let failures), .failure(let failure)):
       let delay = Self.backoff.restartDelay(restarts: failures + 1)
       sockets[socket] = .failed(failures: failures + 1, retryAt: Machine.now() + delay)
-      // Log only the second failure, because the first attempt can be made before the plugin is
-      // listening.
+      // Log only the second failure, because the plugin may not be listening at the first attempt.
       if failures == 1 {
         logger.warn(
           "failed to register a plugin", ["socket": socket.path, "error": failure.message])

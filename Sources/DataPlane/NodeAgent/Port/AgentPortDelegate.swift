@@ -7,8 +7,7 @@ import Linux
 import Objects
 import Transport
 
-/// The HTTP delegate for the port of a real or hollow agent. It accepts plain HTTP requests and
-/// rejects gRPC calls.
+/// The HTTP delegate for the kubelet API of a real or hollow agent. It rejects gRPC calls.
 protocol AgentPortDelegate: PlainHTTPDelegate {}
 
 extension AgentPortDelegate {
@@ -62,6 +61,10 @@ extension HTTPServer {
     guard let usage else {
       return respond(.serviceUnavailable, text: "node metrics are not available yet", on: id)
     }
-    respond(.ok, ["content-type": "application/json"], body: Bytes(usage.json.text()), on: id)
+    respond(json: usage.json, on: id)
+  }
+
+  func respond(json: JSONValue, on id: HTTPStreamID) {
+    respond(.ok, ["content-type": "application/json"], body: Bytes(json.text()), on: id)
   }
 }

@@ -35,8 +35,7 @@ final class KubeletAPIServer {
   private let logLocator: any PodLogLocator
   private let authorizer: AgentPortAuthorizer
   private let componentMetrics: ComponentMetricsProxy
-  private lazy var server = HTTPServer(
-    loop: loop, delegate: self, logger: logger, limits: limits)
+  private lazy var server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
   private lazy var systemLogs = SystemLogHandler(server: server)
   private var logs: LogRequestHandler?
   private var volumes: VolumeDownloadHandler?
@@ -64,12 +63,9 @@ final class KubeletAPIServer {
     componentMetrics = ComponentMetricsProxy(nodeAddress: agent.address, loop: loop)
     logs = try LogRequestHandler(
       server: server, podsDirectory: podsDirectory, locator: logLocator, loop: loop, logger: logger)
-    volumes = try VolumeDownloadHandler(
-      server: server, node: NodeDirectory(Files.directory(of: podsDirectory)), loop: loop,
-      logger: logger)
-    uploads = VolumeUploadHandler(
-      server: server, node: NodeDirectory(Files.directory(of: podsDirectory)), loop: loop,
-      logger: logger)
+    let node = NodeDirectory(Files.directory(of: podsDirectory))
+    volumes = try VolumeDownloadHandler(server: server, node: node, loop: loop, logger: logger)
+    uploads = VolumeUploadHandler(server: server, node: node, loop: loop, logger: logger)
     address = try server.listen(as: configuration, logger: logger)
   }
 
@@ -147,8 +143,8 @@ final class KubeletAPIServer {
     }
     let reply: NodeHTTPEndpoints.Reply = { [server] result in
       switch result {
-      case .success(let path):
-        server.respond(.ok, ["content-type": path.contentType], body: path.body, on: id)
+      case .success(let response):
+        server.respond(.ok, ["content-type": response.contentType], body: response.body, on: id)
       case .failure(let error): server.respond(.internalServerError, text: "\(error)", on: id)
       }
     }
@@ -193,8 +189,7 @@ final class KubeletAPIServer {
     loop.offload(to: pool) {
       inspector.run(probe.kind)
     } completion: { [server] result in
-      server.respond(
-        .ok, ["content-type": "application/json"], body: Bytes(result.json.text()), on: id)
+      server.respond(json: result.json, on: id)
     }
   }
 

@@ -7,8 +7,7 @@ import NodeAgentCore
 import Objects
 import PodHistory
 
-/// The endpoints of the agent's port that describe the whole node. Use it only on the loop's
-/// thread.
+/// The kubelet API endpoints that describe the whole node. Use it only on the loop's thread.
 final class NodeHTTPEndpoints {
   struct Response: Sendable {
     let contentType: Bytes
@@ -55,8 +54,7 @@ final class NodeHTTPEndpoints {
     }
   }
 
-  /// Reads the kernel's counters for each request, so that rates are correct at any scrape
-  /// interval.
+  /// Reads the kernel's counters for each request, so rates are correct at any scrape interval.
   func serveContainerMetrics(as text: @escaping (NodeStats) -> String, _ reply: @escaping Reply) {
     statsReader.read { [pods = host.core.runningPods, podsDirectory] () throws(Errno) in
       try NodeStats.read(pods, podsDirectory: podsDirectory)

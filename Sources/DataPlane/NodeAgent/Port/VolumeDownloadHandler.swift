@@ -13,7 +13,7 @@ final class VolumeDownloadHandler {
   private let loop: EventLoop
   private let logger: Logger
   private let snapshot: VolumeSnapshot
-  /// It has one thread, so the steps of a download run in order.
+  /// One thread, so that the operations of a download run in order.
   private let worker: WorkerPool
   private var download: Download?
 

@@ -13,14 +13,13 @@ import Transport
 ///     POST /volumes/<name>/discard                          moves the volume's data aside
 ///     POST /volumes/<name>/inspect                          describes the volume, if it exists
 ///
-/// `install` also accepts `unlimitedReason`. A volume description contains that and the volume's
-/// `path`.
+/// `install` also accepts `unlimitedReason`. A volume description contains that and `path`.
 final class VolumeUploadHandler {
   private let server: HTTPServer
   private let node: NodeDirectory
   private let loop: EventLoop
   private let logger: Logger
-  /// It has one thread, so requests and the removal of expired archives run in order.
+  /// One thread, so that requests and the removal of expired archives run in order.
   private var worker: WorkerPool?
   private var expiry: LoopTimer?
   private var activeRequests = 0
@@ -54,8 +53,7 @@ final class VolumeUploadHandler {
         expiry = loop.schedule(after: Self.retention) { [weak self] in self?.removeArchives() }
       }
       switch result {
-      case .success(let json):
-        server.respond(.ok, ["content-type": "application/json"], body: Bytes(json.text()), on: id)
+      case .success(let json): server.respond(json: json, on: id)
       case .failure(let error): server.respond(.internalServerError, text: error.message, on: id)
       }
     }
@@ -148,8 +146,7 @@ final class VolumeUploadHandler {
 
   /// Whether the text is safe as a file name and as an argument.
   private static func isSafeName(_ text: String) -> Bool {
-    let alphanumeric = "abcdefghijklmnopqrstuvwxyz0123456789".utf8
-    return text.utf8.first.map(alphanumeric.contains) == true
-      && text.utf8.allSatisfy { alphanumeric.contains($0) || ".-".utf8.contains($0) }
+    text.utf8.first?.isLowerOrDigit == true
+      && text.utf8.allSatisfy { $0.isLowerOrDigit || ".-".utf8.contains($0) }
   }
 }

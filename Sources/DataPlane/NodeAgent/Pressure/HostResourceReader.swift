@@ -11,15 +11,13 @@ struct HostResourceReader {
   /// does not exist before the first pull.
   func readAvailableResources() -> [PressureSignal: AvailableResource] {
     var resources: [PressureSignal: AvailableResource] = [:]
-    resources[.memory] = Self.valueIfReadable(Self.readAvailableMemory)
-    resources[.processes] = Self.valueIfReadable(Self.readAvailablePIDs)
+    resources[.memory] = try? Self.readAvailableMemory()
+    resources[.processes] = try? Self.readAvailablePIDs()
     let disks: [(String, bytes: PressureSignal, inodes: PressureSignal)] = [
       (nodeDirectory, .nodeBytes, .nodeInodes), (imageDirectory, .imageBytes, .imageInodes),
     ]
     for (directory, bytes, inodes) in disks {
-      guard let space = Self.valueIfReadable({ try Files.fileSystemSpace(directory) }) else {
-        continue
-      }
+      guard let space = try? Files.fileSystemSpace(directory) else { continue }
       resources[bytes] = AvailableResource(space.availableBytes, of: space.totalBytes)
       resources[inodes] = AvailableResource(space.freeInodes, of: space.totalInodes)
     }
@@ -29,14 +27,8 @@ struct HostResourceReader {
   /// Whether removing images would free any of this resource.
   func isUsedByImages(_ signal: PressureSignal) -> Bool {
     guard signal.pressure == .disk else { return false }
-    let isSameDisk = Self.valueIfReadable {
-      try Files.status(nodeDirectory).device == Files.status(imageDirectory).device
-    }
+    let isSameDisk = try? Files.status(nodeDirectory).device == Files.status(imageDirectory).device
     return !signal.isUsedByPods || isSameDisk == true
-  }
-
-  private static func valueIfReadable<Value>(_ read: () throws -> Value?) -> Value? {
-    if case .success(let value) = Result(catching: read) { value } else { nil }
   }
 
   private static func readAvailableMemory() throws(Errno) -> AvailableResource? {

@@ -5,8 +5,7 @@ import NodeAgentCore
 struct PodUsageScanner: Sendable {
   let podsDirectory: String
 
-  /// Returns the usage by pod UID. Under disk pressure, it first removes the logs of terminated
-  /// pods.
+  /// Returns the usage by pod UID. Under disk pressure, first removes the logs of terminated pods.
   func perform(
     _ scan: UsageScanRequest, running: [RunningContainer]
   ) throws(HostFailure) -> [String: PodResourceUsage] {
@@ -44,7 +43,7 @@ struct PodUsageScanner: Sendable {
   ) throws(Errno) -> [String: PodResourceUsage] {
     for uid in scan.terminatedPods {
       // Eviction must work even if /var/log is read-only.
-      _ = Result { try PodLogFiles(PodDirectory("\(podsDirectory)/\(uid)")).removeAllLogs() }
+      try? PodLogFiles(PodDirectory("\(podsDirectory)/\(uid)")).removeAllLogs()
     }
     var usage: [String: PodResourceUsage] = [:]
     for (uid, containers) in scan.pods {

@@ -4,8 +4,8 @@ import ImageStore
 import Linux
 import NodeAgentCore
 
-/// Reports the host's available resources and shutdown requests to the agent's core every second,
-/// and performs the core's usage scans. Use it only on the loop's thread.
+/// Reports the host's available resources and shutdown requests to `AgentCore` every second, and
+/// performs its usage scans. Use it only on the loop's thread.
 final class PressureMonitor {
   private let host: CoreHost<AgentCore>
   private let images: ImageService
@@ -14,7 +14,7 @@ final class PressureMonitor {
   private let hostResources: HostResourceReader
   private let usageScanner: PodUsageScanner
   private let shutdownFiles: ShutdownFiles
-  /// It has two threads, so that memory pressure can be handled during a slow disk scan.
+  /// Two threads, so that memory pressure can be handled during a slow disk scan.
   private let workers: WorkerPool
   private let deletedVolumes: DeletedVolumeStore
   private let retention: Duration

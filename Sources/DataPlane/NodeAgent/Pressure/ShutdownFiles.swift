@@ -2,8 +2,7 @@ import Base
 import Linux
 public import NodeAgentCore
 
-/// The two files in a node's directory through which a shutdown is requested and its progress is
-/// reported.
+/// The two files in a node's directory that request a shutdown and report its progress.
 ///
 ///     shutdown            the request, written by `keelson node shutdown`
 ///     shutdown-progress   the request's ID and its progress, written by the agent
@@ -17,13 +16,11 @@ public struct ShutdownFiles: Sendable {
   }
 
   public func writeRequest(_ shutdown: NodeShutdownRequest) throws(HostFailure) {
-    try write(shutdown.encoded, to: requestPath)
+    try HostFiles.replace(requestPath, with: shutdown.encoded)
   }
 
   public func cancelRequest() throws(HostFailure) {
-    for path in [requestPath, progressPath] {
-      try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Files.removeTree(path) }
-    }
+    for path in [requestPath, progressPath] { try HostFiles.removeTree(path) }
   }
 
   /// Returns the active shutdown request, ignoring one from before the last reboot.
@@ -41,12 +38,12 @@ public struct ShutdownFiles: Sendable {
   func saveProgress(_ progress: NodeShutdownRequest.Progress, of shutdown: NodeShutdownRequest)
     throws(HostFailure)
   {
-    try write(Bytes("\(shutdown.id) \(progress.rawValue)\n"), to: progressPath)
+    try HostFiles.replace(progressPath, with: Bytes("\(shutdown.id) \(progress.rawValue)\n"))
   }
 
   /// Returns nil until an agent has started to process this request.
-  public func progress(of shutdown: NodeShutdownRequest) throws(HostFailure) -> NodeShutdownRequest
-    .Progress?
+  public func progress(of shutdown: NodeShutdownRequest) throws(HostFailure)
+    -> NodeShutdownRequest.Progress?
   {
     let fields = try readIfExists(progressPath)?.text.split(whereSeparator: \.isWhitespace) ?? []
     guard fields.count == 2, fields[0] == shutdown.id else { return nil }
@@ -54,13 +51,6 @@ public struct ShutdownFiles: Sendable {
   }
 
   private func readIfExists(_ path: String) throws(HostFailure) -> Bytes? {
-    guard Files.exists(path) else { return nil }
-    return try withHostFailure(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
-  }
-
-  private func write(_ bytes: Bytes, to path: String) throws(HostFailure) {
-    try withHostFailure(to: "write \(path)") { () throws(Errno) in
-      try Files.replace(path, with: bytes)
-    }
+    Files.exists(path) ? try HostFiles.read(path) : nil
   }
 }

@@ -60,8 +60,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   private func fallBackToSupervisor() {
     guard completion != nil else { return }
     _ = loop.schedule(after: usesRunner ? .zero : Self.retryDelay) { [self] in
-      // The supervisor identifies a container by name, which could already refer to the next
-      // attempt.
+      // The supervisor identifies a container by name, which may already refer to the next attempt.
       guard ProcessActivity(of: call.process, boot: call.process.boot) != .exited else {
         return finish(.failed("container is not running"))
       }
@@ -70,8 +69,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
     usesRunner = false
   }
 
-  /// The runner's child reports a failure to execute the program through its output and exit code
-  /// 126.
+  /// The probe runner's child reports a failed exec through its output and exit code 126.
   private func callResult(exitCode: Int32) -> ContainerCallResult {
     let outcome = result.exitResult(code: exitCode)
     guard usesRunner, exitCode == 126, case .failed(let text) = outcome,
@@ -81,8 +79,7 @@ final class ContainerExecCommand: TCPConnectionDelegate {
   }
 
   private func finish(_ outcome: ContainerCallResult) {
-    guard let completion else { return }
-    self.completion = nil
+    guard let completion = completion.take() else { return }
     if let timer { loop.cancel(timer) }
     connection?.abort()
     completion(outcome)

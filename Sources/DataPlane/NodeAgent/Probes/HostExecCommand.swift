@@ -21,17 +21,9 @@ final class HostExecCommand {
     self.loop = loop
     self.completion = completion
     result = CommandOutputCollector(of: arguments)
-    let environment = ContainerEnvironment(Machine.environment).merged(with: call.spec.environment)
-    guard let path = Process.findExecutable(arguments[0], path: environment.searchPath) else {
-      throw .notFound
-    }
+    var specification = try ProcessSpecification(hostCommand: arguments, of: call.spec)
     let pipe = try Pipe()
-    var specification = ProcessSpecification(path)
-    specification.arguments = arguments
-    specification.environment = environment.assignments
-    specification.directory = call.spec.workingDirectory ?? "/"
     specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
-    specification.newSession = true
     specification.deathSignal = .kill
     specification.cgroupFiles = groupFiles
     process = try OOMScore.spawn(specification, score: OOMScore.read(of: call.process.pid))
@@ -57,8 +49,7 @@ final class HostExecCommand {
   }
 
   private func finish(_ outcome: ContainerCallResult) {
-    let completion = completion
-    self.completion = nil
+    let completion = completion.take()
     completion?(outcome)
   }
 }

@@ -71,7 +71,7 @@ final class NetworkProber {
         "user-agent", Bytes("kube-\(isHook ? "lifecycle" : "probe")/\(KubernetesVersion.short)"))
     }
     if fields["accept"] == nil { fields.append("accept", "*/*") }
-    // A probe omits either of these two headers by setting an empty value.
+    // A probe omits the `Accept` or `User-Agent` header by setting an empty value.
     fields = HeaderFields(
       fields.filter { !$0.value.isEmpty || !["accept", "user-agent"].contains($0.name) })
     let client: HTTPClient
@@ -95,8 +95,7 @@ final class NetworkProber {
           return sendProbeRequest(next, get, for: call, redirects: redirects + 1, since: start)
         }
         if !isHook, (300..<400).contains(code) {
-          let body = response.body[
-            0..<min(response.body.count, CommandOutputCollector.outputBytesMax)]
+          let body = response.body.prefix(CommandOutputCollector.outputBytesMax)
           return completeCall(
             call, .warning("Probe terminated redirects, Response body: \(body.text)"))
         }
@@ -113,10 +112,10 @@ final class NetworkProber {
   /// host counts as a success.
   private static func redirectTarget(of response: HTTPResponse, from url: URL) -> URL? {
     guard [301, 302, 303, 307, 308].contains(response.status.rawValue),
-      let location = response.fields["location"]?.text
+      let location = response.fields["location"]?.text,
+      let target = try? url.resolvingLocation(location)
     else { return nil }
-    guard let redirectTarget = try? url.resolvingLocation(location) else { return nil }
-    return redirectTarget.host == url.host ? redirectTarget : nil
+    return target.host == url.host ? target : nil
   }
 
   // MARK: - Connections
@@ -134,12 +133,8 @@ final class NetworkProber {
       }
     }
     // The system resolver may block.
-    loop.offload(to: workers) { () -> Result<[SocketAddress], ResolveError> in
-      do throws(ResolveError) {
-        return .success(try HostNameResolver.resolve(host, port: number))
-      } catch {
-        return .failure(error)
-      }
+    loop.offload(to: workers) {
+      Result { () throws(ResolveError) in try HostNameResolver.resolve(host, port: number) }
     } completion: { [self] outcome in
       switch outcome {
       case .failure(let error): completeCall(call, .failed("\(host): \(error)"))
@@ -219,8 +214,7 @@ private final class ConnectionAttempt: TCPConnectionDelegate {
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) { finish(reason) }
 
   private func finish(_ reason: TCPCloseReason?) {
-    let completion = completion
-    self.completion = nil
+    let completion = completion.take()
     completion?(reason)
   }
 }

@@ -31,8 +31,7 @@ public final class ProbeRunner: EventSource {
     listener = Socket(owning: Self.listenerDescriptor)
     cgroups = try ParentCgroup.discover()
     boot = try HostIdentity.bootID()
-    // Set the process name, because a program that is executed through a file descriptor is named
-    // after the descriptor's number.
+    // A program that is executed through a file descriptor is otherwise named after its number.
     try Files.open("/proc/self/comm", .write).write("keelson")
   }
 
@@ -149,9 +148,7 @@ private final class ProbeSession: TCPConnectionDelegate {
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     do {
       guard self.connection == nil, case .open(let request) = try frames.readFrames(bytes).first
-      else {
-        return
-      }
+      else { return }
       self.connection = connection
       try runner.startCommand(request, for: self)
     } catch {

@@ -3,8 +3,7 @@ import Linux
 import NodeAgentCore
 
 extension ProcessActivity {
-  /// The maximum number of threads for which a container's threads are all checked. Checking more
-  /// would delay the agent.
+  /// The threads of a container with more than this are not checked, as that would delay the agent.
   private static let threadsMax = 128
 
   /// Reads the state of a process from /proc. With `group`, all threads of its container count.
@@ -19,8 +18,7 @@ extension ProcessActivity {
     guard process.boot == boot, let status = try ProcessStatus.read(pid: process.pid),
       status.startTicks == process.startTicks, !status.isZombie
     else { return .exited }
-    // runc's init process also counts as paused, because it is a fork until it executes the
-    // container's program.
+    // runc's init process counts as paused too: it is a fork until it executes the program.
     if !status.hasExecuted { return .paused }
     if ["R", "D"].contains(status.state) { return .busy }
     guard let group else { return .waiting }

@@ -3,9 +3,9 @@ import NodeAgentCore
 
 /// A pod's allocation of 65,536 host user and group IDs for its user namespace.
 ///
-/// The claim is a link in /run that is named after the range and points to the pod's record. Only
-/// one pod, of any node or cluster, can create it. The record stores the range and survives a
-/// reboot, so that the pod gets the IDs that own its files again.
+/// A pod claims a range with a link in /run that is named after the range and points to
+/// `recordPath`. Only one pod, of any node or cluster, can create that link. `recordPath` stores
+/// the range and survives a reboot, so that the pod gets the IDs that own its files again.
 struct HostIDRangeAllocation {
   let recordPath: String
   var claimsDirectory = "/run"
@@ -34,11 +34,10 @@ struct HostIDRangeAllocation {
       if try isOwned(range) { return range }
       if try tryClaimRange(range) { return range }
     }
-    // A random start rarely picks the range of a pod that was just deleted or has not restarted
-    // yet.
+    // A random start rarely picks the range of a pod that was just deleted or is yet to restart.
     let start = Int(Machine.randomUInt64() % UInt64(ranges.count))
     for range in [ranges.dropFirst(start), ranges.prefix(start)].joined() {
-      // Write the record first, so that a crash never leaks an unrecorded claim.
+      // Write `recordPath` first, so that a crash never leaks a range.
       try Files.removeTree(recordPath)
       try Files.makeSymbolicLink(recordPath, to: String(range))
       if try tryClaimRange(range) { return range }
@@ -52,8 +51,7 @@ struct HostIDRangeAllocation {
     } != nil
   }
 
-  /// Compares the files, not the paths, because another command may refer to the pod's directory by
-  /// a different path.
+  /// Compares files, not paths, as another command may use a different path to the pod's directory.
   private func isOwned(_ range: UInt16) throws(Errno) -> Bool {
     try ignoringErrno(.notFound) { () throws(Errno) in
       try Files.status(Files.linkTarget(claimPath(range)), followLinks: false)

@@ -3,8 +3,7 @@ import Linux
 import Netlink
 import NodeAgentCore
 
-/// Creates and removes the resources that a pod's containers share, in the pod's `sandbox`
-/// directory:
+/// Creates and removes the resources that a pod's containers share, in its `sandbox` directory:
 ///
 ///     net ipc uts user      namespaces, each mounted on its file
 ///     shm/                  the pod's /dev/shm
@@ -39,8 +38,7 @@ struct PodSandbox: Sendable {
 
   /// Returns the existing sandbox, or creates one with a new ID.
   func ensure(_ spec: SandboxSpec) throws(HostFailure) -> Sandbox {
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path)
-    }
+    try HostFiles.makeDirectories(path)
     var sandbox = makeSandboxLayout(
       spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensureRange())
     return try withHostFailure(to: "create the pod sandbox in \(path)") { () throws(Errno) in
@@ -66,8 +64,7 @@ struct PodSandbox: Sendable {
     }
   }
 
-  /// Releases the namespaces, as a reboot would. The record of the host IDs that own the files is
-  /// kept.
+  /// Releases the namespaces, as a reboot would. `host-ids` is kept, as those IDs own the files.
   func releaseNamespaces() throws(HostFailure) {
     guard Files.exists(path) else { return }
     try withHostFailure(to: "release the namespaces in \(path)") { () throws(Errno) in
@@ -81,7 +78,7 @@ struct PodSandbox: Sendable {
 
   func remove() throws(HostFailure) {
     try releaseNamespaces()
-    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+    try HostFiles.unmountAndRemoveTree(path)
   }
 
   /// Returns the network namespace of the sandbox `id`, or nil if that sandbox no longer exists.

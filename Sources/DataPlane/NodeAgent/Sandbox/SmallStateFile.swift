@@ -6,12 +6,10 @@ import NodeAgentCore
 /// place and never synced, because a power failure also removes what they describe.
 enum SmallStateFile {
   static func read(at path: String) throws(HostFailure) -> Bytes? {
-    try withHostFailure(to: "read \(path)") { () throws(Errno) in
-      try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(path) }
-    }
+    try withHostFailure(to: "read \(path)") { () throws(Errno) in try Files.readIfExists(path) }
   }
 
-  /// Returns nil also for an incomplete or damaged record, so that its step is repeated.
+  /// Returns nil also for an incomplete or damaged file, so that the caller repeats the operation.
   static func read<Record>(
     at path: String, as decode: (Bytes) throws(PodFileError) -> Record
   ) throws(HostFailure) -> Record? {
@@ -21,15 +19,11 @@ enum SmallStateFile {
 
   static func write(_ bytes: Bytes, at path: String) throws(HostFailure) {
     try withHostFailure(to: "write \(path)") { () throws(Errno) in
-      // Truncating first would lose the contents in a crash, and make ext4 flush the file
-      // immediately.
+      // Truncating first would lose the contents in a crash, and make ext4 flush the file at once.
       let file = try Files.open(path, [.write, .create])
       try file.write(bytes)
       try file.truncate(to: UInt64(bytes.count))
     }
   }
 
-  static func remove(at path: String) throws(HostFailure) {
-    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Files.removeTree(path) }
-  }
 }

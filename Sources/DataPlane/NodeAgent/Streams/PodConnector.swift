@@ -18,9 +18,8 @@ struct PodConnector {
   }
 
   var runningContainers: [String] {
-    (logLocator.logInfo(uid: directory.uid)?.observedState?.containers ?? []).compactMap {
-      if case .running = $0.state { $0.name } else { nil }
-    }
+    let containers = logLocator.logInfo(uid: directory.uid)?.observedState?.containers ?? []
+    return containers.filter { $0.running != nil }.map(\.name)
   }
 
   func connectToSupervisor(for delegate: any TCPConnectionDelegate) throws(Errno) -> TCPConnection {

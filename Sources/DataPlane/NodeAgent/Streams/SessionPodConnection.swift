@@ -11,7 +11,7 @@ import NodeAgentCore
 final class SessionPodConnection {
   private let id: PodConnectionID
   private let connector: PodConnector
-  /// Nil after the session has disconnected the link.
+  /// Nil after the command `disconnect`.
   private weak var session: StreamSessionRunner?
   private var connection: TCPConnection?
   private var isConnected = false
@@ -136,8 +136,7 @@ extension SessionPodConnection: TCPConnectionDelegate {
     self.connection = nil
     guard let session else { return }
     switch reason {
-    // A server may accept and reset the connection before this side polls it. It was still
-    // reachable.
+    // A server that accepts and resets the connection before this side polls it was reachable.
     case .failed(let errno) where !isConnected && errno != .connectionReset:
       handleConnectFailure(connection.peerAddress, because: "\(errno)")
     case .connectTimedOut:

@@ -5,8 +5,7 @@ import Linux
 /// because the init process of a PID namespace cannot exit while the namespace contains a zombie.
 final class ChildReaper {
   private var handlers: [Int32: (ProcessExit) -> Void] = [:]
-  /// The most recent exits that had no watcher. A process may exit before runc has reported its
-  /// PID.
+  /// The latest exits that had no watcher. A process may exit before runc has reported its PID.
   private var unclaimed: [(pid: Int32, exit: ProcessExit)] = []
 
   private static let unclaimedMax = 256

@@ -4,7 +4,7 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// One attempt (run) of one container, from its creation or adoption until its cleanup.
+/// One execution of a container, from its creation or adoption until its cleanup.
 final class ContainerAttempt {
   private let spec: ContainerSpec
   private let number: Int
@@ -15,8 +15,7 @@ final class ContainerAttempt {
   private let report: (PodSupervisorCore.Event) -> Void
   /// The container's main process, while it is monitored.
   private var process: ProcessIdentity?
-  /// The watcher and the handle that monitor an adopted process, which is not a child of this
-  /// supervisor.
+  /// The watcher and the handle for an adopted process, which is not a child of this supervisor.
   private var watcher: ProcessWatcher?
   private var handle: ProcessDescriptor?
   private var commands: [WeakExecProcess] = []
@@ -165,7 +164,7 @@ final class ContainerAttempt {
 
   // MARK: - Exiting
 
-  /// Reads the zombie before the exit record, because the agent writes that record before it reaps.
+  /// Reads the zombie first, because the agent writes the `ExitRecord` before it reaps the process.
   private func exitStatus(of orphan: ProcessIdentity) -> ProcessExitStatus? {
     let unreaped = Process.exitStatus(ofZombie: orphan.pid, startTicks: orphan.startTicks)
     return directory.recordedExit(of: orphan)
@@ -179,8 +178,8 @@ final class ContainerAttempt {
     process = nil
     streams.close(code: end?.shellCode ?? Self.unknownCode)
     guard var end else { return nil }
-    end.wasOutOfMemory = end.wasOutOfMemory || driver.wasOutOfMemory
-    end.resourceUsage = driver.resourceUsage
+    end.wasOutOfMemory = end.wasOutOfMemory || driver.cgroup.outOfMemoryKills > 0
+    end.resourceUsage = driver.cgroup.consumption
     context.tryOrLog("record the exit of container \(spec.name)") {
       if let oci = spec.oci, end.message.isEmpty {
         let message = TerminationMessage(oci, in: directory)

@@ -46,8 +46,7 @@ struct ContainerAttemptDirectory {
 
   func fifoPath(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
-  /// It is outside the attempt's directory, because the observed state is saved only after the
-  /// cleanup has removed that directory.
+  /// Outside the attempt's directory, which is removed before the observed state is saved.
   private var exitRecordPath: String { "\(pod.path)/exits/\(container)" }
 
   func write(_ record: ExitRecord) throws(Errno) {
@@ -60,7 +59,7 @@ struct ContainerAttemptDirectory {
   }
 
   var lastExitRecord: ExitRecord? {
-    // There is no record if nothing has exited since the host started.
+    // The file is missing if nothing has exited since the host started.
     try? ExitRecord(decoding: Files.read(exitRecordPath))
   }
 }

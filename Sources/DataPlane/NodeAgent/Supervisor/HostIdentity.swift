@@ -26,9 +26,7 @@ extension ProcessIdentity {
   public init?(line: Bytes) {
     let fields = line.text.split(whereSeparator: { $0 == " " || $0 == "\n" })
     guard fields.count == 3, let pid = Int32(fields[0]), pid > 1, let ticks = UInt64(fields[1])
-    else {
-      return nil
-    }
+    else { return nil }
     self.init(pid: pid, startTicks: ticks, boot: String(fields[2]))
   }
 

@@ -24,9 +24,8 @@ extension PodDirectory {
     }
   }
 
-  /// Reads the pod's spec. If the spec of a started pod is lost, returns `.unknown`, so that the
-  /// pod is left unchanged until its spec is known again. Stopping the pod would delete its
-  /// volumes.
+  /// Reads the pod's spec. If that of a started pod is lost, returns `.unknown`, which leaves the
+  /// pod unchanged until its spec is known again. Stopping the pod would delete its volumes.
   func recoverSpec(logger: Logger) throws(PodDirectoryError) -> StoredPodSpec? {
     let found = try Self.nilIfCorrupt(readSpec)
     guard found?.value.isEmpty != false, hasStarted else { return found }

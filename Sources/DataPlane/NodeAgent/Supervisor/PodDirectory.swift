@@ -45,7 +45,7 @@ public struct PodDirectory: Hashable, Sendable {
   var streamsPath: String { path + "/streams" }
   var supervisorLogPath: String { path + "/supervisor.log" }
   var logSettingsPath: String { path + "/logging" }
-  /// The directory that contains an `ContainerAttemptDirectory` for each container.
+  /// The directory that contains a `ContainerAttemptDirectory` for each container.
   var attemptsPath: String { path + "/run" }
   /// The directory that contains a subdirectory for each `runc exec` in progress.
   var callsPath: String { path + "/calls" }
@@ -65,36 +65,22 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func readSpec() throws(PodDirectoryError) -> StoredPodSpec? {
-    guard let (path, bytes) = try readFile("desired") else { return nil }
-    // A partially written file counts as a deleted pod, which is torn down unless the store still
-    // has it.
-    if isPartiallyWritten(bytes) {
-      return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes())
-    }
-    do throws(PodFileError) { return try StoredPodSpec(decoding: bytes) } catch {
-      throw .contents(path: path, error)
+    try readFile("desired") { bytes throws(PodFileError) in
+      // A partially written file counts as a deleted pod, unless the store still has the pod.
+      isPartiallyWritten(bytes)
+        ? StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes())
+        : try StoredPodSpec(decoding: bytes)
     }
   }
 
   public func readDesiredState() throws(PodDirectoryError) -> DesiredPodState? {
-    guard let (path, bytes) = try readFile(Self.desiredStateFileName), !isPartiallyWritten(bytes)
-    else {
-      return nil
-    }
-    do throws(PodFileError) {
-      return try DesiredPodState(decoding: bytes)
-    } catch {
-      throw .contents(path: path, error)
+    try readFile(Self.desiredStateFileName) { bytes throws(PodFileError) in
+      isPartiallyWritten(bytes) ? nil : try DesiredPodState(decoding: bytes)
     }
   }
 
   public func readObservedState() throws(PodDirectoryError) -> ObservedPodState? {
-    guard let (path, bytes) = try readFile(Self.observedStateFileName) else { return nil }
-    do throws(PodFileError) {
-      return try ObservedPodState(decoding: bytes)
-    } catch {
-      throw .contents(path: path, error)
-    }
+    try readFile(Self.observedStateFileName, ObservedPodState.init(decoding:))
   }
 
   public func write(_ spec: StoredPodSpec) throws(PodDirectoryError) {
@@ -114,11 +100,7 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   public func create() throws(PodDirectoryError) {
-    do throws(Errno) {
-      try Files.makeDirectories(path)
-    } catch {
-      throw .system(path: path, error)
-    }
+    do { try Files.makeDirectories(path) } catch { throw .system(path: path, error) }
   }
 
   /// Removes the directory and the pod's logs. The spec file is removed first, so that the pod is
@@ -148,8 +130,7 @@ public struct PodDirectory: Hashable, Sendable {
   /// Whether a supervisor holds the lock. If the lock is free, the check briefly acquires it.
   public func isSupervised() throws(PodDirectoryError) -> Bool {
     do throws(Errno) {
-      // Open it read-only, so that a directory watch does not mistake the close for a supervisor's
-      // exit.
+      // Open read-only, so that a directory watch does not take the close for a supervisor's exit.
       let lock = try Files.open(lockPath, .read)
       return try !lock.tryLock(exclusive: false)
     } catch {
@@ -199,14 +180,14 @@ public struct PodDirectory: Hashable, Sendable {
     bytes.isEmpty || bytes[0] == 0 || bytes[bytes.count - 1] == 0
   }
 
-  private func readFile(_ name: String) throws(PodDirectoryError) -> (path: String, bytes: Bytes)? {
+  /// Returns nil if the file does not exist.
+  private func readFile<Value>(_ name: String, _ decode: (Bytes) throws(PodFileError) -> Value?)
+    throws(PodDirectoryError) -> Value?
+  {
     let file = path + "/" + name
-    do throws(Errno) {
-      return (file, try Files.read(file))
-    } catch {
-      if error == .notFound { return nil }
-      throw .system(path: file, error)
-    }
+    let bytes: Bytes?
+    do { bytes = try Files.readIfExists(file) } catch { throw .system(path: file, error) }
+    do { return try bytes.flatMap(decode) } catch { throw .contents(path: file, error) }
   }
 
   private func writeFile(_ name: String, _ bytes: Bytes) throws(PodDirectoryError) {
@@ -219,8 +200,7 @@ public struct PodDirectory: Hashable, Sendable {
     } catch {
       throw .system(path: file, error)
     }
-    // A supervisor may have started during this write, and synced only the previous version of the
-    // file.
+    // A supervisor may have started during this write, and synced only the file's old version.
     if hasStarted { try sync() }
   }
 }

@@ -63,13 +63,10 @@ public final class PodSupervisor {
       throw .system("cannot start the pod supervisor in \(directory.path)", error)
     }
     guard try Self.acquireLock(lock, of: directory) else { throw .locked }
-    // Read the state only after locking, because the previous supervisor may write it until it
-    // exits.
+    // Read the state only after locking, as the previous supervisor may write it until it exits.
     do throws(PodDirectoryError) {
-      host = CoreHost(
-        PodSupervisorCore(
-          observedState: try directory.recoverObservedState(logger: logger) ?? ObservedPodState()),
-        on: loop)
+      let observedState = try directory.recoverObservedState(logger: logger) ?? ObservedPodState()
+      host = CoreHost(PodSupervisorCore(observedState: observedState), on: loop)
     } catch {
       throw .directory(error)
     }
@@ -110,8 +107,7 @@ public final class PodSupervisor {
     } catch {
       throw .system("cannot start the pod supervisor in \(context.directory.path)", error)
     }
-    // Read the desired state after `setUpSignalsAndListener`, so that no update notification is
-    // missed.
+    // Read the desired state after `setUpSignalsAndListener`, so that no notification is missed.
     let desiredState: DesiredPodState?
     do throws(PodDirectoryError) { desiredState = try context.directory.readDesiredState() } catch {
       throw .directory(error)

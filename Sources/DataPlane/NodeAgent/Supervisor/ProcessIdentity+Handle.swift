@@ -33,11 +33,8 @@ extension ProcessIdentity {
   /// Blocks until the process exits. Returns false if it is still running after `timeout`.
   func waitForExit(within timeout: Duration, boot: String) throws(Errno) -> Bool {
     guard let handle = try openProcessDescriptor(boot: boot) else { return true }
-    var epoll = try Epoll()
-    try epoll.add(handle.rawValue, .readable, data: 0)
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.wait(milliseconds: Int32(clamping: timeout.milliseconds), into: &events)
-    return !events.isEmpty
+    let milliseconds = Int32(clamping: timeout.milliseconds)
+    return try Epoll.wait(for: .readable, on: handle.rawValue, milliseconds: milliseconds) != nil
   }
 
   /// Whether the process is unreaped and has called exec, so that its exit code is its program's.

@@ -10,10 +10,10 @@ struct SupervisorContext {
   let runc: InMemoryRuncBinary
   let children = ChildReaper()
 
-  /// Runs a step whose failure must not stop the supervisor, and logs that failure.
-  func tryOrLog(_ action: String, _ step: () throws -> Void) {
+  /// Runs an operation whose failure must not stop the supervisor, and logs that failure.
+  func tryOrLog(_ action: String, _ operation: () throws -> Void) {
     do {
-      try step()
+      try operation()
     } catch {
       logger.error("failed to \(action)", ["error": (error as? HostFailure)?.message ?? "\(error)"])
     }

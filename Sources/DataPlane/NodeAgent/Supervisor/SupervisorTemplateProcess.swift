@@ -6,8 +6,7 @@ import NodeAgentCore
 /// and its libraries, and shares their memory with all other forks.
 ///
 /// The agent cannot fork itself, because it has threads and holds every pod's secrets. It writes a
-/// pod's UID to the template's stdin, and reads the supervisor's PID, or a negative errno, from its
-/// stdout.
+/// pod's UID to this process's stdin, and reads the supervisor's PID or a negative errno back.
 public enum SupervisorTemplateProcess {
   /// Pipe writes of this size are atomic, and only one message is in flight at a time.
   static let messageBytesMax = 512
@@ -18,8 +17,7 @@ public enum SupervisorTemplateProcess {
     throws(Errno) -> PodDirectory?
   {
     let program = try Machine.executablePath()
-    // Ignore errors, because a real container start then fails too, and reports the error in its
-    // pod's status.
+    // Ignore errors: a real container start then fails too, and reports them in its pod's status.
     try? SupervisorWarmUp.run()
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
@@ -44,10 +42,6 @@ public enum SupervisorTemplateProcess {
   /// Whether the agent has exited. A request that it left in the pipe must be ignored: the next
   /// agent sends its own, and without a next agent nothing would track or stop the supervisor.
   private static func hasAgentExited() throws(Errno) -> Bool {
-    var epoll = try Epoll()
-    try epoll.add(StandardStream.input.rawValue, .hungUp, data: 0)
-    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.wait(milliseconds: 0, into: &events)
-    return !events.isEmpty
+    try Epoll.wait(for: .hungUp, on: StandardStream.input.rawValue, milliseconds: 0) != nil
   }
 }

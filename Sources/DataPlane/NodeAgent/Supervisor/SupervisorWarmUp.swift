@@ -7,8 +7,7 @@ import NodeAgentCore
 /// Runs the logic of a container start without side effects, to warm up the process.
 ///
 /// Swift instantiates the metadata of a generic type on first use. After this dry run in the
-/// `SupervisorTemplateProcess`, forked supervisors already have that metadata, and share its
-/// memory.
+/// `SupervisorTemplateProcess`, forked supervisors already have that metadata, in shared memory.
 enum SupervisorWarmUp {
   static func run() throws {
     var spec = ContainerSpec(

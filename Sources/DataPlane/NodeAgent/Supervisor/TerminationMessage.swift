@@ -29,12 +29,8 @@ struct TerminationMessage {
     let written = try Files.tail(directory.terminationLog, bytes: Self.fileBytesMax)
     guard written.isEmpty, hasFailed, oci.fallsBackToLogs else { return written.text }
     let path = directory.pod.logPath(container: directory.container, attempt: attempt)
-    let reader = try LogFileReader(path: path, tailLines: Self.logLinesMax)
-    var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
-    while case let bytes = try reader.readNextChunk(), !bytes.isEmpty {
-      lines.append(bytes, into: &text)
-    }
+    try LogFileReader(path: path, tailLines: Self.logLinesMax).decodeRest(into: &text)
     return String(decoding: text.take().array.suffix(Self.logBytesMax), as: UTF8.self)
   }
 }

@@ -7,7 +7,7 @@ import NodeAgentCore
 ///     volumes/.deleted/<name>           the directory of the `LocalVolume`, not mounted
 ///     volumes/.deleted/<name>/deleted   the time of the deletion in milliseconds, and the claim
 ///
-/// That file is removed first, so a partially removed volume is never recovered.
+/// The file `deleted` is removed first, so a partially removed volume is never recovered.
 struct DeletedVolumeStore: Sendable {
   /// The directory is inside `volumes`, because `volumes` may be a separate file system.
   static let directoryName = ".deleted"
@@ -68,9 +68,8 @@ struct DeletedVolumeStore: Sendable {
     try removeOldest { $0 >= retention || isDiskAlmostFull }
   }
 
-  /// Removes volumes until the disk has enough space. Removes nothing if removing all of them would
-  /// not be enough. `isEnough` receives the disk's space, and a number of additional bytes to count
-  /// as free.
+  /// Removes volumes until the disk has enough space, or none if removing all would not be enough.
+  /// `isEnough` receives the disk's space, and a number of additional bytes to count as free.
   func freeSpace(until isEnough: (FileSystemSpace, UInt64) -> Bool) throws(Errno) {
     try removeOldest { _ throws(Errno) in
       let disk = try Files.fileSystemSpace(path)

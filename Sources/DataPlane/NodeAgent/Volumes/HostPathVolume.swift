@@ -73,8 +73,7 @@ struct HostPathVolume {
         try entry.grantAccess(with: group, adding: missingPermissionBits(entry.status))
       }
     }
-    // Change the root last, because `onRootMismatch` treats it as the sign that the change is
-    // complete.
+    // Change the root last, because `onRootMismatch` takes it as the sign of a complete change.
     try Files.setOwner(directory, user: nil, group: group)
     try Files.setMode(directory, root.mode | directoryBits)
   }

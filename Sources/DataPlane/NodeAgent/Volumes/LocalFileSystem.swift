@@ -21,9 +21,7 @@ struct LocalFileSystem {
 
   func mount(at target: String) throws(HostFailure) {
     if Mounts.isMountPoint(target) { return }
-    try withHostFailure(to: "create \(target)") { () throws(Errno) in
-      try Files.makeDirectories(target, mode: 0o711)
-    }
+    try HostFiles.makeDirectories(target, mode: 0o711)
     var arguments = ["--source", source, "--target", target]
     let options =
       (isDevice ? [] : ["bind"]) + settings.options + (settings.isReadOnly ? ["ro"] : [])
@@ -62,8 +60,7 @@ struct LocalFileSystem {
     guard settings.type.isEmpty || settings.type == type else {
       throw HostFailure("\(source) contains \(type), but the volume's fsType is \(settings.type)")
     }
-    // With -M, fsck skips a device that another pod has mounted. The exit code 4 means that errors
-    // remain.
+    // With -M, fsck skips a device that another pod has mounted. Exit code 4 means errors remain.
     if !settings.isReadOnly,
       try VolumeProgram("fsck").runAllowingFailure(["-M", "-a", source], timeout: Self.timeout).exit
         .shellCode & 4 != 0

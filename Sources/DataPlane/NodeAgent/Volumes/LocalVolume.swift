@@ -3,8 +3,7 @@ import Linux
 import NodeAgentCore
 import Objects
 
-/// A volume that this node provisioned for a claim. Every call blocks, and can be interrupted and
-/// repeated.
+/// A volume that this node provisioned for a PVC. Calls block, and can be interrupted and repeated.
 ///
 ///     volumes/<name>/image        the file system image, with the desired size
 ///     volumes/<name>/size         the size to which the file system was last expanded
@@ -77,8 +76,7 @@ struct LocalVolume {
       let wasMounted = image.isMounted
       try mount()
       do throws(HostFailure) { _ = try growFileSystem(wasMounted: wasMounted) } catch {
-        // The pod can use the volume at its old size. The next retry of the expansion reports the
-        // failure.
+        // The pod can use the volume at its old size. The next expansion attempt reports the error.
         try mount()
       }
       _ = try image.reserveSpaceIfSparse()
@@ -88,7 +86,7 @@ struct LocalVolume {
 
   /// Returns the reason why the volume is a plain directory, or nil if it has its own file system.
   func unlimitedSizeReason() throws(HostFailure) -> String? {
-    isPlainDirectory ? try readText(reasonFile) : nil
+    isPlainDirectory ? try HostFiles.read(reasonFile).text : nil
   }
 
   /// Releases the mount and the loop device, as a reboot would.
@@ -164,8 +162,7 @@ struct LocalVolume {
     }
   }
 
-  /// Moves the data to the `DeletedVolumeStore` under a new name, from which no claim can recover
-  /// it.
+  /// Moves the data to the `DeletedVolumeStore` under a new name, so that no claim can recover it.
   func moveToDeletedVolumes() throws(HostFailure) {
     guard Files.exists(directory) else { return }
     let lock = try lock()
@@ -187,8 +184,7 @@ struct LocalVolume {
       do throws(Errno) {
         try DeletedVolumeStore(in: node.volumesPath).addVolume(directory, named: name, claim: claim)
       } catch {
-        // On a full disk, remove the volume immediately, because it would be removed to free space
-        // anyway.
+        // On a full disk, remove the volume now, because it would be removed to free space anyway.
         guard error == .noSpace else { throw error }
         try Mounts.removeTree(directory)
       }
@@ -231,7 +227,7 @@ struct LocalVolume {
           + "PersistentVolumeClaim; if the PVC was moved after a backup that was then restored, "
           + "run 'keelson hosts move-claim' again")
     }
-    if isPlainDirectory { return .ready(path: data, unlimitedReason: try readText(reasonFile)) }
+    if let reason = try unlimitedSizeReason() { return .ready(path: data, unlimitedReason: reason) }
     let lock = try lock()
     defer { extendLifetime(lock) }
     let wasMounted = image.isMounted
@@ -263,20 +259,17 @@ struct LocalVolume {
     }
   }
 
-  /// Expands the file system to fill the image. Returns false if that is not possible while it is
-  /// in use.
+  /// Expands the file system to fill the image. Returns false if its use by a pod prevents that.
   private func growFileSystem(wasMounted: Bool) throws(HostFailure) -> Bool {
     let bytes = try withHostFailure(to: "inspect \(image.file)") { () throws(Errno) in
       Int64(clamping: try Files.status(image.file).size)
     }
-    if Files.exists(sizeFile), try readText(sizeFile) == "\(bytes)" { return true }
+    if Files.exists(sizeFile), try HostFiles.read(sizeFile).text == "\(bytes)" { return true }
     if try !image.growMounted() {
       // Check for users only if the volume was already mounted. Pods' links to it survive a reboot,
       // but no pod runs before the volume has been mounted again.
       if wasMounted, try isInUse() { return false }
-      let space = try withHostFailure(to: "inspect \(data)") { () throws(Errno) in
-        try Files.fileSystemSpace(data)
-      }
+      let space = try HostFiles.fileSystemSpace(data)
       let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
       try image.unmount()
       let growth = Result { () throws(HostFailure) in
@@ -302,20 +295,10 @@ struct LocalVolume {
 
   /// Locks the volume, because volume operations and pod setup run on different threads.
   private func lock() throws(HostFailure) -> FileDescriptor {
-    try withHostFailure(to: "lock \(directory)") { () throws(Errno) in
-      let descriptor = try Files.open(directory, [.read, .directory])
-      try descriptor.lock()
-      return descriptor
-    }
-  }
-
-  private func readText(_ file: String) throws(HostFailure) -> String {
-    try withHostFailure(to: "read \(file)") { () throws(Errno) in try Files.read(file).text }
+    try HostFiles.lockDirectory(directory)
   }
 
   private func write(_ text: String, to file: String) throws(HostFailure) {
-    try withHostFailure(to: "write \(file)") { () throws(Errno) in
-      try Files.replace(file, with: Bytes(text))
-    }
+    try HostFiles.replace(file, with: Bytes(text))
   }
 }

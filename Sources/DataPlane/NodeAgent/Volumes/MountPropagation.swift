@@ -18,8 +18,7 @@ extension BindMount.Propagation {
     }
   }
 
-  /// Throws if mounts would not propagate at a host path. Only the administrator may change the
-  /// host's mounts.
+  /// Throws if mounts would not propagate at a host path, which only the administrator may change.
   func checkSupported(at path: String) throws(HostFailure) {
     if self == .isolated { return }
     let tags = try withHostFailure(to: "find the mount of \(path)") { () throws(Errno) in
@@ -31,8 +30,7 @@ extension BindMount.Propagation {
         + "--make-rshared` on its mount point")
   }
 
-  /// Returns the names of the optional fields of the mount that contains a path
-  /// (proc_pid_mountinfo(5)).
+  /// Returns the optional field names of the mount that contains a path (proc_pid_mountinfo(5)).
   private static func optionalFields(ofMountWith path: String) throws(Errno) -> [Substring] {
     func readProcTable(_ name: String) throws(Errno) -> [[Substring]] {
       try Files.read("/proc/self/" + name).text.split(byte: "\n").map { line in

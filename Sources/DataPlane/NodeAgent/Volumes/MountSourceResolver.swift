@@ -14,9 +14,7 @@ struct MountSourceResolver {
   let kubelet: KubeletDirectory
 
   func prepareBindMounts(_ mounts: [VolumeMount]) throws(HostFailure) -> [BindMount] {
-    try withHostFailure(to: "remove \(bindDirectory)") { () throws(Errno) in
-      try Mounts.removeTree(bindDirectory)
-    }
+    try HostFiles.unmountAndRemoveTree(bindDirectory)
     let binds = try mounts.enumerated().map { index, mount throws(HostFailure) in
       var source = try resolveSourcePath(of: mount, bindPath: "\(bindDirectory)/\(index)")
       if let users, try hostPath(of: mount) != nil {
@@ -127,8 +125,7 @@ struct MountSourceResolver {
 
   /// Finds a path beneath a volume. New directories get the volume's mode and owners.
   private static func locatePath(_ path: String, in volume: String, creates: Bool = true)
-    throws(Errno)
-    -> FileDescriptor
+    throws(Errno) -> FileDescriptor
   {
     let root = try Files.open(volume, [.read, .directory])
     let rootStatus = try root.status()
@@ -157,8 +154,7 @@ struct MountSourceResolver {
   /// Resolves a path with absolute links as the host would, and returns it relative to the volume.
   /// The caller must look the result up beneath the volume, because links can change at any time.
   private static func resolveRelativePath(_ path: String, in volume: borrowing FileDescriptor)
-    throws(Errno)
-    -> String
+    throws(Errno) -> String
   {
     let base = try Files.linkTarget(volume.procPath)
     let host = try Files.open("/", [.read, .directory])

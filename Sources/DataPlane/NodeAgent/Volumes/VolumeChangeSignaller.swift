@@ -5,8 +5,7 @@ import NodeAgentCore
 /// Signals containers whose mounted files have changed. Every call blocks.
 ///
 /// The volume versions that a container has been notified of are recorded after the signal, in
-/// `volumes/.signalled-<container>`. So an agent that crashes may repeat a signal, but never loses
-/// one.
+/// `volumes/.signalled-<container>`. So a crash may repeat a signal, but never loses one.
 struct VolumeChangeSignaller {
   let pod: PodDirectory
 
@@ -23,9 +22,8 @@ struct VolumeChangeSignaller {
       )
     }
     let recordPath = "\(pod.path)/volumes/.signalled-\(request.container)"
-    let (recorded, current) = (
-      try SmallStateFile.read(at: recordPath), try readVolumeVersions(of: request.volumes)
-    )
+    let recorded = try SmallStateFile.read(at: recordPath)
+    let current = try readVolumeVersions(of: request.volumes)
     if recorded == current { return nil }
     let isSent = recorded == nil ? false : try send(signal, to: request.container)
     try SmallStateFile.write(current, at: recordPath)
@@ -42,8 +40,7 @@ struct VolumeChangeSignaller {
     }
   }
 
-  /// Returns false if the container's program has not started, because it will read the new files
-  /// anyway.
+  /// Returns false if the container's program has not started, and so will read the new files.
   private func send(_ signal: Signal, to container: String) throws(HostFailure) -> Bool {
     let process: ProcessIdentity?
     do throws(PodDirectoryError) {

@@ -48,9 +48,7 @@ struct VolumeDirectories: Sendable {
     case .image(let layers):
       if Mounts.isMountPoint(volumePath) { return }
       let overlay = "\(path)/.mounts/\(name)"
-      try withHostFailure(to: "remove \(overlay)") { () throws(Errno) in
-        try Mounts.removeTree(overlay)
-      }
+      try HostFiles.unmountAndRemoveTree(overlay)
       try ContainerRootFileSystem(path: volumePath, bundle: overlay).mount(
         layers: layers, users: owners.users)
     case .external: break
@@ -87,9 +85,7 @@ struct VolumeDirectories: Sendable {
   /// Makes volumes refer to a path of the host. The group is not shifted for a user namespace,
   /// because such a pod gets an ID-mapped mount.
   func linkVolumes(_ names: [String], to host: HostPath, group: UInt32?) throws(HostFailure) {
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in
-      try Files.makeDirectories(path, mode: 0o700)
-    }
+    try HostFiles.makeDirectories(path, mode: 0o700)
     for name in names { try HostPathVolume(host).ensure(linkedAt: "\(path)/\(name)", group: group) }
   }
 
@@ -168,9 +164,7 @@ struct VolumeDirectories: Sendable {
   /// because a subPath may have changed.
   func prepareBindMounts(
     _ mounts: [VolumeMount], container: String, users: Sandbox.UserNamespace? = nil
-  )
-    throws(HostFailure) -> [BindMount]
-  {
+  ) throws(HostFailure) -> [BindMount] {
     try MountSourceResolver(
       volumes: path, bindDirectory: "\(path)/.subpaths/\(container)", users: users,
       kubelet: KubeletDirectory(of: NodeDirectory(containing: pod))
@@ -211,6 +205,6 @@ struct VolumeDirectories: Sendable {
   func removeAll() throws(HostFailure) {
     // Unmount first, because a directory walk fails at the mount of a FUSE server that has exited.
     try unmountAll()
-    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+    try HostFiles.unmountAndRemoveTree(path)
   }
 }

@@ -7,7 +7,7 @@ struct VolumeImage {
   let file: String
   let mountPoint: String
 
-  /// It is long, because checking or copying a large volume is slow.
+  /// The timeout is long, because checking or copying a large volume is slow.
   private static let programTimeout = Duration.seconds(3600)
   private static let readOnlyFileSystem = Errno(rawValue: 30)
   private static let checkBytesMin = 16 << 20
@@ -58,9 +58,7 @@ struct VolumeImage {
   /// corrupt it, and makes the kernel free the device on the last unmount.
   func mount() throws(HostFailure) {
     if isMounted { return }
-    try withHostFailure(to: "create \(mountPoint)") { () throws(Errno) in
-      try Files.makeDirectories(mountPoint)
-    }
+    try HostFiles.makeDirectories(mountPoint)
     // A loop device means that the file system is still mounted in some namespace.
     if try loopDevice() == nil { try checkAndRepairFileSystem() }
     // Mount with `nodiscard`, because `discard` would release the reserved space.
@@ -137,9 +135,7 @@ struct VolumeImage {
   /// Throws unless 5% of the disk stays free after the copy. A copy that filled the disk would
   /// cause evictions and fail writes to other volumes, on every retry.
   private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
-    let disk = try withHostFailure(to: "inspect \(file)") { () throws(Errno) in
-      try Files.fileSystemSpace(file)
-    }
+    let disk = try HostFiles.fileSystemSpace(file)
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }
     throw HostFailure(
@@ -148,7 +144,7 @@ struct VolumeImage {
   }
 
   func remove() throws(HostFailure) {
-    try withHostFailure(to: "remove \(file)") { () throws(Errno) in try Files.removeTree(file) }
+    try HostFiles.removeTree(file)
   }
 
   func loopDevice() throws(HostFailure) -> String? {

@@ -18,8 +18,7 @@ struct VolumeOwners {
     sharedGroup == nil ? mode : mode | Self.setGroupIDBit
   }
 
-  /// Creates a directory with these owners, regardless of the umask. It is not an error if it
-  /// exists.
+  /// Creates a directory if it is missing, and sets its owners and mode regardless of the umask.
   func makeDirectory(_ path: String, mode: UInt32) throws(Errno) {
     try Files.makeDirectories(path)
     try Files.setOwner(path, user: root, group: group)

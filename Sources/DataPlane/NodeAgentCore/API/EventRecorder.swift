@@ -45,16 +45,14 @@ public struct EventRecorder: Core {
     let reason: String
   }
 
-  /// The delay before sending, so that a pod's Events do not compete with its start for CPU and the
-  /// store.
+  /// The delay before sending, so that Events do not compete with a pod's start for CPU and store.
   private static let delay = Duration.milliseconds(500)
   private static let delayMax = Duration.seconds(3)
-  /// The pause between calls, which keeps the node below the kubelet's limit of 50 writes per
-  /// second.
+  /// The pause between requests, to stay below the kubelet's limit of 50 writes per second.
   private static let pause = Duration.milliseconds(20)
   private static let retryPause = Duration.seconds(2)
   private static let attemptsMax = 30
-  /// Each key may write this many Events in a burst, and then one per `refill`.
+  /// A pod may write this many Events with one reason in a burst, and then one per `refill`.
   private static let burst = 25
   private static let refill = Duration.seconds(60)
   private static let queuedMax = 1000

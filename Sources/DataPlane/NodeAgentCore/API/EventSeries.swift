@@ -38,7 +38,7 @@ struct EventSeries {
 
   func makeWriteCall(from node: String) -> APICall {
     let pod = podEvent.pod
-    let count = JSONValue.number(JSONNumber(Int64(count)))
+    let count = JSONValue.integer(count)
     if isStored {
       return .mergePatch(
         ["count": count, "lastTimestamp": .string(last.rfc3339)],

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// Reports the node's status: the host's description, plus the conditions that the agent tracks.
+/// Reports the node's status: the host's properties, plus the conditions that the agent tracks.
 extension AgentCore {
   mutating func updateNodeReport(_ report: NodeReport, _ context: inout StepContext) {
     let transitions = node?.transitions ?? [:]

@@ -101,8 +101,7 @@ extension AgentCore {
     planPod(uid, &context)
   }
 
-  /// Runs `body` on a pod's prerequisites, and emits the resulting commands, events and wake-up
-  /// time.
+  /// Runs `body` on a pod, and emits the resulting prerequisite commands, events and wake-up time.
   private mutating func withPrerequisites(
     of uid: String, _ context: inout StepContext,
     _ body: (inout AgentPod, inout PrerequisiteContext) -> Void
@@ -118,12 +117,9 @@ extension AgentCore {
     if let due = podContext.wakeTime { requeuePod(uid, at: due) }
   }
 
-  /// Returns the names of the pod's init containers that are not sidecars, or nil if there is no
-  /// valid pod.
+  /// Returns the names of the init containers that are not sidecars; nil without a valid pod.
   func runToCompletionContainerNames(of uid: String) -> Set<String>? {
-    pods[uid]?.pod.map { pod in
-      Set(pod.initContainers.map(\.name).filter { !pod.isSidecar($0) })
-    }
+    pods[uid]?.pod.map { Set($0.initContainers.map(\.name)).subtracting($0.sidecars) }
   }
 
   // MARK: - Planning
@@ -161,7 +157,7 @@ extension AgentCore {
           let call = pods[uid]?.health.startPreStopCall(container, of: target, now: context.now)
         else { break }
         context.effects.append(.runtime(.call(call)))
-      // The pod's prerequisites already handle this.
+      // `AgentPod.plan` has already requested the container's prerequisites.
       case .prepare: break
       case .tearDown:
         withPrerequisites(of: uid, &context) { pod, podContext in
@@ -239,8 +235,7 @@ extension AgentCore {
       if report.status.isStarting || pod.health.isSettling || isTearingDown {
         configuration.startReportDelay
       } else if report.status.isReady {
-        // Report readiness immediately, because users wait for it, and no further change is
-        // expected.
+        // Users wait for readiness, and no further change is expected.
         .zero
       } else {
         configuration.reportDelay

@@ -20,14 +20,14 @@ extension AgentCore {
       stopAwaitingServices(uid, &context)
       return setPendingSpec(uid, spec, &context)
     }
-    // Keep a list that was already expanded, because containers may have started with it.
+    // Keep Service links that were already expanded, because containers may have started with them.
     if let latest = pods[uid]?.latestSpec,
       let links = try? JSONValue(parsing: latest.value)[ServiceLinks.member],
       links[ServiceLinks.wildcard] == nil
     {
       json[ServiceLinks.member] = links
-      let value = Bytes(JSONValue.object(json).text())
-      return setPendingSpec(uid, StoredPodSpec(revision: spec.revision, value: value), &context)
+      let expanded = StoredPodSpec(revision: spec.revision, value: json.bytes)
+      return setPendingSpec(uid, expanded, &context)
     }
     // A new watch needs no minimum revision, because a list request that starts now returns data
     // that is newer than the pod.

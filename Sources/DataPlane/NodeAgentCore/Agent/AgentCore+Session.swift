@@ -121,8 +121,7 @@ extension AgentCore {
     _ message: String, _ result: StoreResult, _ context: inout StepContext
   ) {
     let delay = session.nextRetryDelay(&random)
-    let fields = [["cause", Self.failureDescription(result)], ["again_in", "\(delay)"]]
-    context.log(message, fields)
+    context.log(message, [["cause", Self.failureDescription(result)], ["again_in", "\(delay)"]])
     session.heartbeat = .disconnected(until: context.now + delay)
   }
 
@@ -140,16 +139,13 @@ extension AgentCore {
     session.heartbeat = .established(
       AgentStoreSession.ActiveHeartbeat(
         lease: lease, fence: fence, renewal: .due(context.now + renewalInterval)))
-    // List the desired state and the reports at one revision, and then watch only the desired
-    // state.
+    // List the desired state and the reports at one revision, then watch only the desired state.
     session.informer = Informer(
       keys.prefix, watching: keys.desired, backoff: AgentStoreSession.backoff)
     performInformerAction(session.informer?.startListing(), &context)
   }
 
-  private var renewalInterval: Duration {
-    .milliseconds(configuration.leaseSeconds * 1000 / 3)
-  }
+  private var renewalInterval: Duration { .milliseconds(configuration.leaseSeconds * 1000 / 3) }
 
   private mutating func handleLeaseRenewal(
     _ active: AgentStoreSession.ActiveHeartbeat, _ result: StoreResult, _ context: inout StepContext
@@ -177,8 +173,7 @@ extension AgentCore {
     }
   }
 
-  /// Handles the loss of the heartbeat key, to another agent or after an outage longer than the
-  /// lease.
+  /// Handles the loss of the heartbeat key, to another agent or because its lease has expired.
   mutating func handleLostHeartbeat(_ context: inout StepContext) {
     endSession("lost the node's heartbeat key in the store; starting a new session", &context)
   }
@@ -306,8 +301,8 @@ extension AgentCore {
         pods[uid]?.health.hasUnknownProbeResult == true
       else { continue }
       do throws(JSONError) {
-        let record = pods[uid]?.observedState
-        try pods[uid]?.health.restoreProbeResults(entry.value, observedState: record)
+        let observedState = pods[uid]?.observedState
+        try pods[uid]?.health.restoreProbeResults(entry.value, observedState: observedState)
       } catch {
         context.log("failed to parse a stored pod status", [["pod", uid], ["error", "\(error)"]])
       }

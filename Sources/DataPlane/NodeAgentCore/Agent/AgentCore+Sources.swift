@@ -81,9 +81,8 @@ extension AgentCore {
       notifyReaders(of: key, isChanged: !changes.isEmpty, &context)
     case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
-      // Log the failure only if a pod is waiting for the object. Access is revoked in the same
-      // revision that deletes the last pod, so this watch may fail before the pod's deletion is
-      // seen.
+      // Log the failure only if a pod is waiting for the object. The revision that deletes the last
+      // pod also revokes access, so this watch may fail before the pod's deletion is seen.
       let isAwaited = sources[key]?.readers.keys.contains { pods[$0]?.sources == nil } == true
       guard isAwaited else { return }
       context.log(
@@ -102,8 +101,7 @@ extension AgentCore {
     }
   }
 
-  /// Passes a pod its ConfigMaps and Secrets once all are current. Returns whether they have
-  /// changed.
+  /// Passes a pod its ConfigMaps and Secrets once all are current. Returns whether they changed.
   private mutating func deliverSources(to uid: String, at moment: ClockReading) -> Bool {
     guard let keys = sourcesByPod[uid], keys == pods[uid]?.watchedSources else { return false }
     var contents = ConfigSourceContents()

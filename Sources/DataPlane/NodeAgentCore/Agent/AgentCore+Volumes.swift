@@ -19,7 +19,9 @@ extension AgentCore {
   /// `entry` is nil if the key was deleted.
   mutating func updateVolume(_ name: String, _ entry: KeyValue?, _ context: inout StepContext) {
     if let entry {
-      if let operation = Self.parseOperation(in: entry.value) {
+      if let operation = try? JSONValue(parsing: entry.value).object.flatMap(
+        DesiredVolumeState.init)
+      {
         volumes.set(operation, for: name, revision: entry.modRevision, now: context.now)
         guard case .use = operation else { return }
         for uid in consumerPodUIDs(ofAttachment: name) { planPod(uid, &context) }
@@ -49,10 +51,6 @@ extension AgentCore {
     }
   }
 
-  private static func parseOperation(in value: Bytes) -> DesiredVolumeState? {
-    try? JSONValue(parsing: value).object.flatMap(DesiredVolumeState.init)
-  }
-
   mutating func handle(
     _ outcome: VolumeOutcome, ofVolume name: String, _ context: inout StepContext
   ) {
@@ -76,7 +74,7 @@ extension AgentCore {
     guard let revision = volumes.finishOperation(name, with: outcome, now: context.now) else {
       return
     }
-    let report = JSONValue.object(outcome.makeReport(forRevision: revision))
-    reports.setDesiredValue(Bytes(report.text()), at: keys.actualVolumeKey(name), by: context.now)
+    let report = outcome.makeReport(forRevision: revision)
+    reports.setDesiredValue(report.bytes, at: keys.actualVolumeKey(name), by: context.now)
   }
 }

@@ -12,8 +12,8 @@ public import Objects
 ///     runtime ------> observed state ------------+--> PodPlanner --> desired state, reports
 ///     clock --------> tick ---------------------/
 ///
-/// The same core runs pods as containers, as host processes and in memory (`HollowNode`), depending
-/// on what executes `PodRuntimeCommand` and `PrerequisiteCommand`.
+/// Pods run as containers, as host processes or in memory (`HollowNode`), depending on what
+/// executes `PodRuntimeCommand` and `PrerequisiteCommand`.
 public struct AgentCore: Core, Sendable {
   public struct Configuration: Sendable {
     public var node: String
@@ -45,7 +45,7 @@ public struct AgentCore: Core, Sendable {
     public var address = ""
     /// The seed for the jitter of retries, so that nodes do not all reconnect at the same time.
     public var entropy: UInt64 = 0
-    /// Receives the UID of the pod that is being decoded or planned.
+    /// Holds the UID of the pod that is being decoded or planned, for the message after a crash.
     public var crashContext: CrashContext?
 
     public init(node: String, backoff: RestartBackoff = RestartBackoff()) {
@@ -61,17 +61,14 @@ public struct AgentCore: Core, Sendable {
     case runtime(PodRuntimeEvent)
     case prerequisite(uid: String, PrerequisiteEvent)
     indirect case volume(name: String, VolumeOutcome)
-    /// The host's description of itself. Until the first one, no pod is rejected for lack of
-    /// resources.
+    /// The host's properties. Until the first report, no pod is rejected for lack of resources.
     indirect case nodeReport(NodeReport)
     case resourcesMeasured([PressureSignal: AvailableResource])
-    /// The result of a `UsageScanRequest`: the usage by pod UID, and the available resources
-    /// afterwards.
+    /// The result of a `UsageScanRequest`: the usage by pod UID, and what is available afterwards.
     case usageScanned(
       PressureSignal, usage: [String: PodResourceUsage],
       available: [PressureSignal: AvailableResource])
-    /// The active shutdown request, if any. The first of these events precedes `start`, in the same
-    /// step.
+    /// The active shutdown request, if any. It is first sent just before `start`, in one batch.
     case shutdown(NodeShutdownRequest?)
     /// All pods that the host's manifests currently define, with unique names. It follows `start`.
     case staticPods([StaticPod])
@@ -96,7 +93,7 @@ public struct AgentCore: Core, Sendable {
     /// Report the progress of a shutdown to its requester.
     case shutdownProgress(NodeShutdownRequest, NodeShutdownRequest.Progress)
     case scanUsage(UsageScanRequest)
-    /// Deliver a `tick` no later than this time. Each step requests it again.
+    /// Deliver a `tick` no later than this time. Each call of `step` repeats the request.
     case wake(at: Instant)
     case log(LogMessage)
     /// The last effect, after `stop`.
@@ -118,12 +115,12 @@ public struct AgentCore: Core, Sendable {
   /// Whether this agent process has read the desired state from the store yet.
   enum InitialSyncState: Equatable {
     case pending(until: Instant)
-    /// The store has not responded in time. Pods that a reboot stopped restart from the on-disk
-    /// state.
+    /// The store has not responded in time. Pods that a reboot stopped restart from their files.
     case overdue
     case completed
   }
 
+  /// The time of one call of `step`, and the effects that the call has produced so far.
   struct StepContext {
     let moment: ClockReading
     var now: Instant { moment.instant }

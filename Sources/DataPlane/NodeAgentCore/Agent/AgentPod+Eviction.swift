@@ -7,20 +7,16 @@ extension AgentPod {
 
   var disruption: DisruptionSettings? { (eviction ?? desiredState?.failure)?.disruption }
 
-  /// Whether no container runs or will run, and the host has released all of the pod's resources
-  /// that it can.
+  /// Whether no container runs or will run, and the pod's teardown has finished or keeps failing.
   var isTerminated: Bool {
-    guard storedSpec != nil, pendingDesiredState == nil, !shouldRun else { return false }
-    let progress = PodProgress(desiredState: desiredState, observedState: observedState)
     let isStuck = prerequisites.host.isRemoving && prerequisites.host.retries.cause != nil
-    return (desiredState?.containers ?? []).allSatisfy(progress.hasTerminated)
+    return storedSpec != nil && !shouldRun && hasNoRunningContainers
       && (prerequisites.host.isEmpty || isStuck)
   }
 
   /// Whether no container runs or is about to start.
   var hasNoRunningContainers: Bool {
-    let progress = PodProgress(desiredState: desiredState, observedState: observedState)
-    return pendingDesiredState == nil
+    pendingDesiredState == nil
       && (desiredState?.containers ?? []).allSatisfy(progress.hasTerminated)
   }
 

@@ -13,15 +13,14 @@ extension AgentPod {
     /// Whether the store has been unreachable since the agent started, for longer than the lease.
     let isInitialSyncOverdue: Bool
     let isAPIServerOptional: Bool
-    /// Whether the pod is waiting in the `PodStartQueue`. Only its images are pulled in the
-    /// meantime.
+    /// Whether the pod is waiting in the `PodStartQueue`, where only its images are pulled.
     let isQueuedForStart: Bool
     /// The CSI volumes that pods may mount, by attachment name.
     let usableVolumes: [String: DesiredVolumeState.MountParameters]
   }
 
-  mutating func plan(in node: NodeContext, _ context: inout PrerequisiteContext) -> [PodPlanner
-    .Effect]
+  mutating func plan(in node: NodeContext, _ context: inout PrerequisiteContext)
+    -> [PodPlanner.Effect]
   {
     prerequisites.isAPIServerOptional = node.isAPIServerOptional
     prerequisites.defersAPIAccess =
@@ -34,22 +33,22 @@ extension AgentPod {
         setup, sources: usableSources, desiredState: desiredState,
         decodingContext: node.decodingContext, &context)
     }
-    var view = view
-    view.rejection = node.rejection
-    var effects = node.planner.plan(view, now: context.now)
+    var input = planInput
+    input.rejection = node.rejection
+    var effects = node.planner.plan(input, now: context.now)
     if let setup = pod?.setup {
       var due: [String: Int] = [:]
       for case .prepare(let container, let attempt) in effects { due[container] = attempt }
       if shouldRun, needsSandbox { fetchImages(of: setup, due: due, &context) }
-      if let readySandbox = view.readySandbox {
+      if let readySandbox = input.readySandbox {
         for template in setup.templates {
           guard let attempt = due[template.name] else { continue }
           prerequisites.prepareDevicesAndEnvFiles(template, in: setup, attempt: attempt, &context)
-          view.preparedSpecs[template.name] = containerSpec(
+          input.preparedSpecs[template.name] = containerSpec(
             of: template, in: setup, on: readySandbox, node, &context)
         }
       }
-      if !view.preparedSpecs.isEmpty { effects = node.planner.plan(view, now: context.now) }
+      if !input.preparedSpecs.isEmpty { effects = node.planner.plan(input, now: context.now) }
     }
     return effects
   }
@@ -58,8 +57,7 @@ extension AgentPod {
     prerequisites.defersAPIAccess ? ConfigSourceContents() : sources
   }
 
-  /// Also pulls the images of containers that have never run, so that no pull waits for an init
-  /// container.
+  /// Also pulls the images of containers that have never run, so no pull awaits an init container.
   private mutating func fetchImages(
     of setup: ContainerPodSetup, due: [String: Int], _ context: inout PrerequisiteContext
   ) {
@@ -73,8 +71,8 @@ extension AgentPod {
 
   private mutating func containerSpec(
     of template: ContainerTemplate, in setup: ContainerPodSetup,
-    on readySandbox: PodPlanner.ReadySandbox,
-    _ node: NodeContext, _ context: inout PrerequisiteContext
+    on readySandbox: PodPlanner.ReadySandbox, _ node: NodeContext,
+    _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     guard let sources = usableSources else {
       // Without the store, the container restarts with its previous spec.

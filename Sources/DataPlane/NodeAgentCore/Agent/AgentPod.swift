@@ -33,8 +33,7 @@ struct AgentPod: Sendable {
   @IndirectOptional var resizeRejection: WaitingReason?
   @Indirect var prerequisites = PodPrerequisites()
   @IndirectOptional private(set) var desiredState: DesiredPodState?
-  /// The desired state that is being written to disk. The pod is not planned until the write
-  /// finishes.
+  /// The desired state that is being written to disk. The pod is not planned in the meantime.
   @IndirectOptional var pendingDesiredState: DesiredPodState?
   @IndirectOptional private(set) var observedState: ObservedPodState?
   private var isSupervisorLockHeld = false
@@ -48,8 +47,7 @@ struct AgentPod: Sendable {
   private(set) var gracePeriodStart: Instant?
   @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
-  /// Set while the containers are stopped for a node shutdown, to be restarted when the node starts
-  /// again.
+  /// Set while the containers are stopped for a node shutdown, after which they restart.
   private(set) var suspension: DisruptionSettings?
   var pendingEvents: [EventMessage] = []
 
@@ -79,15 +77,17 @@ struct AgentPod: Sendable {
     return isFinished && !shouldRun ? [] : sourceKeys
   }
 
-  /// Whether the pod should run: it is not deleted, has not completed, and has not been failed by
-  /// the node.
-  var shouldRun: Bool {
-    guard case .run(let pod) = intent, desiredState?.failure == nil else { return false }
-    return !PodProgress(desiredState: desiredState, observedState: observedState).isFinished(pod)
+  var progress: PodProgress {
+    PodProgress(desiredState: desiredState, observedState: observedState)
   }
 
-  /// Whether the pod's spec and desired state are on disk. Otherwise it is planned when the write
-  /// ends.
+  /// Whether the pod is not deleted, has not completed, and has not been failed by the node.
+  var shouldRun: Bool {
+    guard case .run(let pod) = intent, desiredState?.failure == nil else { return false }
+    return !progress.isFinished(pod)
+  }
+
+  /// Whether the spec and the desired state are on disk. If not, planning waits for the write.
   var canPlan: Bool { hasSpec && pendingDesiredState == nil }
 
   /// Whether the sandbox, network and volumes must exist and be kept up to date.
@@ -115,9 +115,7 @@ struct AgentPod: Sendable {
   var needsResize: Bool {
     guard let setup = pod?.setup, let desiredState = pendingDesiredState ?? desiredState,
       desiredState.sandbox != nil
-    else {
-      return false
-    }
+    else { return false }
     return setup.resources != desiredState.resources
   }
 
@@ -151,9 +149,8 @@ struct AgentPod: Sendable {
     if isFirstSpec { health.adoptFromPreviousAgent(now: moment.instant) }
   }
 
-  /// Sets the start of the grace period. Connection draining comes first, so it does not shorten
-  /// the grace period. It never takes longer than the grace period, because a short one indicates
-  /// urgency.
+  /// Sets the start of the grace period, which follows connection draining. Draining never takes
+  /// longer than the grace period, because a short grace period indicates urgency.
   private mutating func updateGracePeriodStart(now: Instant) {
     var drainSeconds = 0
     switch intent {
@@ -181,8 +178,7 @@ struct AgentPod: Sendable {
     updateGracePeriodStart(now: now)
   }
 
-  /// Stops the containers without failing the pod, or allows them to start again if `settings` is
-  /// nil.
+  /// Stops the containers without failing the pod. With nil, they may start again.
   mutating func updateSuspension(_ settings: DisruptionSettings?, now: Instant) {
     suspension = settings
     updateGracePeriodStart(now: now)
@@ -229,12 +225,7 @@ struct AgentPod: Sendable {
     throws(PodError) -> Pod
   {
     summary = PodSpecSummary()
-    let value: JSONValue
-    do throws(JSONError) {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+    let value = try JSONValue(parsing: bytes, orThrow: PodError.notJSON)
     let object = CoreV1.Pod(value: value)
     summary = PodSpecSummary(object)
     if StaticPod.isStatic(uid) { manifest = value }
@@ -356,11 +347,10 @@ struct AgentPod: Sendable {
       container: name)
   }
 
+  /// Returns the names of the newly running containers.
   @discardableResult private mutating func setObservedState(
     _ observedState: ObservedPodState?, at moment: ClockReading
-  )
-    -> [String]
-  {
+  ) -> [String] {
     self.observedState = observedState
     let now = moment.instant
     // Uses wall time, so that the deadline survives restarts of the agent and the node.
@@ -385,8 +375,7 @@ struct AgentPod: Sendable {
     return health.update(observedState, of: pod, at: moment)
   }
 
-  /// Handles the result of a probe, hook or process inspection. Returns whether the pod must be
-  /// planned again.
+  /// Handles the result of a probe, hook or inspection. Returns whether to plan the pod again.
   mutating func handle(_ outcome: ContainerCallResult, of call: ContainerCall, now: Instant) -> Bool
   {
     let before = (health.probeResults(of: pod), health.isSettling)
@@ -416,42 +405,42 @@ struct AgentPod: Sendable {
 
   // MARK: - Planning
 
-  var view: PodPlanner.PlanInput {
-    var view = PodPlanner.PlanInput(
+  var planInput: PodPlanner.PlanInput {
+    var input = PodPlanner.PlanInput(
       intent: intent, desiredState: desiredState, observedState: observedState,
       isSupervised: isSupervisorLockHeld || hasChildSupervisor,
       exitObservedTimes: exitObservedTimes)
-    view.activeDeadline = activeDeadline
-    view.gracePeriodStart = gracePeriodStart
-    view.eviction =
+    input.activeDeadline = activeDeadline
+    input.gracePeriodStart = gracePeriodStart
+    input.eviction =
       eviction
       ?? prerequisites.host.storageViolation.map { PodFailure(reason: "Evicted", message: $0) }
-    view.suspension = suspension
-    view.sidecars = pod?.sidecars ?? []
-    view.health = health.probeResults(of: pod)
+    input.suspension = suspension
+    input.sidecars = pod?.sidecars ?? []
+    input.health = health.probeResults(of: pod)
     // Without a supervisor, exits go unnoticed and the containers block on their output.
-    if supervisorError != nil { view.health.ready = [] }
-    view.runtime = runtime
-    view.hasNoHostResources = prerequisites.host.isEmpty
+    if supervisorError != nil { input.health.ready = [] }
+    input.runtime = runtime
+    input.hasNoHostResources = prerequisites.host.isEmpty
     // The kubelet's reason for a container that the runtime could not create.
-    view.waitingReason = supervisorError.map {
+    input.waitingReason = supervisorError.map {
       WaitingReason(reason: "CreateContainerError", message: $0)
     }
-    guard runtime == .containers else { return view }
+    guard runtime == .containers else { return input }
     if activeDeadline == nil, let admittedAt, let seconds = pod?.activeDeadlineSeconds {
-      view.activeDeadline = admittedAt.instant + .seconds(seconds)
+      input.activeDeadline = admittedAt.instant + .seconds(seconds)
     }
-    view.admittedAt = admittedAt?.wall
-    view.readySandbox = prerequisites.readySandbox(desiredState: desiredState)
-    if view.readySandbox == nil, let failure = prerequisites.sandboxError {
-      view.waitingReason = WaitingReason(reason: "ContainerCreating", message: failure)
+    input.admittedAt = admittedAt?.wall
+    input.readySandbox = prerequisites.readySandbox(desiredState: desiredState)
+    if input.readySandbox == nil, let failure = prerequisites.sandboxError {
+      input.waitingReason = WaitingReason(reason: "ContainerCreating", message: failure)
     }
-    if view.readySandbox == nil, let reason = prerequisites.volumeImageWaitingReason {
-      view.waitingReason = reason
+    if input.readySandbox == nil, let reason = prerequisites.volumeImageWaitingReason {
+      input.waitingReason = reason
     }
-    view.containerWaitingReasons = prerequisites.waitingReasons
-    view.resizeRejection = resizeRejection
-    return view
+    input.containerWaitingReasons = prerequisites.waitingReasons
+    input.resizeRejection = resizeRejection
+    return input
   }
 
   func probeTarget(host: String) -> PodHealth.ProbedPod? {
@@ -466,10 +455,10 @@ struct AgentPod: Sendable {
 
   /// `host` contains the node's addresses.
   func makeStatusReport(backoff: RestartBackoff, host: [String]) -> PodReport {
-    var view = view
+    var input = planInput
     // Until it is removed, a pod whose key was deleted is reported as terminating.
-    if case .remove = intent, let pod { view.intent = .stop(pod) }
-    var status = PodStatus(view, backoff: backoff)
+    if case .remove = intent, let pod { input.intent = .stop(pod) }
+    var status = PodStatus(input, backoff: backoff)
     if let desiredState, status.startTime != nil || desiredState.sandbox != nil, !host.isEmpty {
       status.addresses = PodAddresses(host: host, assigned: desiredState.addresses).pod
     }

@@ -2,8 +2,7 @@ import Base
 import EtcdAPI
 import Informers
 
-/// The state of the node's session with the store: its heartbeat, and the informer for its desired
-/// state.
+/// The node's session with the store: its heartbeat, and the informer for its desired state.
 ///
 ///     disconnected --> checkingLease --> creating --> established --> (renewals)
 ///          ^   \-----> grantingLease ----/   |             |
@@ -29,8 +28,8 @@ struct AgentStoreSession: Sendable {
     case checkingLease(StoreCallID, lease: Int64)
     case grantingLease(StoreCallID)
     case creating(StoreCallID, lease: Int64)
-    /// The key is being rewritten with this agent's lease. Either it had no lease and would never
-    /// expire, or the previous agent wrote it with the same lease.
+    /// The heartbeat key is being rewritten with this agent's lease. Either it had no lease and
+    /// would never expire, or the previous agent wrote it with the same lease.
     case replacing(StoreCallID, lease: Int64)
     case established(ActiveHeartbeat)
   }

@@ -5,7 +5,7 @@ import Objects
 
 /// Tracks whether the agent's Node has been registered, so that a deleted Node is not recreated.
 ///
-/// A node cannot read Node objects, so this watches the Node's record under `/network/`. A Node
+/// A node cannot read Node objects, so this watches the Node's key under `/network/`. A Node
 /// that is missing without an observed deletion, as after a restore, is registered again.
 public struct NodeRegistrationTracker: Core, Sendable {
   private let key: Bytes

@@ -27,8 +27,7 @@ public struct NodeStoreKeys: Equatable, Sendable {
     StoreKey.actualVolume(node: node, name: name).bytes
   }
 
-  /// Returns the volume name in a desired volume's key, or nil for other keys and invalid directory
-  /// names.
+  /// Returns the name in a desired volume's key; nil for other keys and invalid directory names.
   func volumeName(forKey key: Bytes) -> String? {
     guard case .desiredVolume(_, let name)? = StoreKey(key), Self.isValidNodeName(name) else {
       return nil
@@ -49,10 +48,7 @@ public struct NodeStoreKeys: Equatable, Sendable {
     return name.utf8.count <= 253
       && labels.allSatisfy { label in
         !label.isEmpty && !label.hasPrefix("-") && !label.hasSuffix("-")
-          && label.utf8.allSatisfy {
-            ($0 >= UInt8(ascii: "a") && $0 <= UInt8(ascii: "z"))
-              || ($0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9")) || $0 == UInt8(ascii: "-")
-          }
+          && label.utf8.allSatisfy { $0.isLowerOrDigit || $0 == UInt8(ascii: "-") }
       }
   }
 }

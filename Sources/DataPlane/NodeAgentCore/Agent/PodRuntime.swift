@@ -1,20 +1,17 @@
-/// A command from the agent's core to the pod runtime, which runs supervisor processes or simulates
+/// A command from `AgentCore` to the pod runtime, which runs supervisor processes or simulates
 /// containers in memory. Each command is followed by these events:
 ///
 ///     saveSpec --> specSaved | specSaveFailed                call --> callCompleted
 ///     saveDesiredState --> desiredStateSaved | desiredStateSaveFailed
 public indirect enum PodRuntimeCommand: Hashable, Sendable {
-  /// Save the pod's spec to disk, before it takes effect. Completed by `specSaved` or
-  /// `specSaveFailed`.
+  /// Save the pod's spec to disk, before it takes effect.
   case saveSpec(uid: String, StoredPodSpec)
-  /// Save the desired state to disk and notify the supervisor, if there is one. Completed by
-  /// `desiredStateSaved` or `desiredStateSaveFailed`.
+  /// Save the desired state to disk and notify the supervisor, if there is one.
   case saveDesiredState(uid: String, DesiredPodState)
   /// Start a supervisor, which first cleans up after its predecessor. Any number of `observed`
   /// events follow, and `supervisorExited` when it has exited or could not be started.
   case startSupervisor(uid: String)
-  /// Run a probe, hook or inspection on a running container. Completed by `callCompleted`, at the
-  /// latest at its timeout.
+  /// Run a probe, hook or inspection on a running container, and complete it within its timeout.
   case call(ContainerCall)
   /// Remove a deleted pod from the node. None of its containers is running.
   case removePod(uid: String)
@@ -23,8 +20,7 @@ public indirect enum PodRuntimeCommand: Hashable, Sendable {
 /// One probe, lifecycle hook or process inspection for a container.
 public struct ContainerCall: Hashable, Sendable {
   public var uid: String
-  /// The spec of the running container. An exec command gets the same environment and working
-  /// directory.
+  /// The running container's spec. An exec command gets its environment and working directory.
   public var spec: ContainerSpec
   public var attempt: Int
   public var process: ProcessIdentity

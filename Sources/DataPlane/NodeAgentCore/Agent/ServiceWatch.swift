@@ -5,15 +5,13 @@ import JSON
 import NetworkModel
 import Objects
 
-/// The node's copy of the Services of one namespace, for the pods whose Service links have a
-/// wildcard.
+/// The node's copy of the Services of one namespace, for pods whose Service links have a wildcard.
 struct ServiceWatch: Sendable {
   /// A desired pod that is not stored on the node yet.
   struct WaitingPod: Sendable {
     let revision: Int64
     let json: JSONObject
-    /// The revision that the node's copy of the Services must reach before this pod's links are
-    /// expanded.
+    /// The revision that the informer must reach before this pod's Service links are expanded.
     let requiredRevision: Int64
   }
 
@@ -35,7 +33,7 @@ struct ServiceWatch: Sendable {
     for record in records { updateRecord(record.key, to: record.value) }
   }
 
-  /// A record that cannot be decoded counts as absent.
+  /// Updates one Service. A value that cannot be decoded counts as a deletion.
   mutating func updateRecord(_ key: Bytes, to value: Bytes?) {
     guard case .service(let service)? = NetworkKey(key) else { return }
     entries[service.name] = nil
@@ -59,9 +57,7 @@ struct ServiceWatch: Sendable {
         links[ServiceLinks.wildcard] = nil
         for name in entries.keys.sorted() { links[name] = entries[name] }
       }
-      return (
-        uid, StoredPodSpec(revision: pod.revision, value: Bytes(JSONValue.object(json).text()))
-      )
+      return (uid, StoredPodSpec(revision: pod.revision, value: json.bytes))
     }
   }
 }

@@ -74,9 +74,7 @@ struct StatusReportQueue: Sendable {
     for key in Set(seen.keys).union(desired.keys).union(due.keys) { scheduleWrite(key, by: now) }
   }
 
-  var nextDue: Instant? {
-    due.min { $0.value < $1.value }?.value
-  }
+  var nextDue: Instant? { due.values.min() }
 
   /// Returns the next due write in key order, and marks it as in flight.
   mutating func startNextWrite(now: Instant) -> Write? {
@@ -124,8 +122,7 @@ struct StatusReportQueue: Sendable {
     }
   }
 
-  /// Whether the key has its desired value. A report is encoded for the comparison only if the key
-  /// exists.
+  /// Whether the key has its desired value. A report is encoded only if the key exists.
   private mutating func isUpToDate(_ key: Bytes) -> Bool {
     guard let value = stored[key]?.value else { return desired[key] == nil }
     return desiredValueBytes(key) == value

@@ -11,7 +11,7 @@ struct SupervisorBackoff: Equatable, Sendable {
   private static let firstDelay = Duration.seconds(1)
   private static let longestDelay = Duration.seconds(60)
 
-  /// A run of this length resets the backoff.
+  /// The backoff is reset if a supervisor is killed after running for this long.
   private static let longRun = Duration.seconds(10)
 
   /// The time at which the running supervisor is known to have started successfully.
@@ -29,8 +29,7 @@ struct SupervisorBackoff: Equatable, Sendable {
     case .normal: break
     case .failed: increaseBackoff(now: now)
     case .killed:
-      // Restart immediately after the first kill, because the running containers' output needs a
-      // reader.
+      // Restart immediately after the first kill, because the containers' output needs a reader.
       if wasKilled { increaseBackoff(now: now) }
       wasKilled = true
     }

@@ -20,7 +20,7 @@ public struct CDISpecs: Sendable {
 
   public init() {}
 
-  /// Adds a file in JSON or YAML. Add the directories in their order.
+  /// Adds a file in JSON or YAML. Files must be added in the order of `directories`.
   public mutating func addSpecFile(_ bytes: Bytes, file name: String, in directory: String) {
     let file = "\(directory)/\(name)"
     guard let spec = try? YAMLDocument.documents(in: bytes).first?.value,

@@ -100,7 +100,7 @@ public struct ContainerEdits: Hashable, Sendable {
     }
   }
 
-  /// Collects the devices that a container gets with `ContainerControl.deviceVolumePrefix`.
+  /// Collects the hostPath volumes whose names start with `ContainerControl.deviceVolumePrefix`.
   init(deviceVolumesOf container: CoreV1.Container, in spec: CoreV1.PodSpec) {
     for mount in container.volumeMounts
     where mount.json["subPath"] == nil && mount.json["subPathExpr"] == nil {

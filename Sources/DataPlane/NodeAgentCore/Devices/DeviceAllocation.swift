@@ -25,8 +25,7 @@ public struct DeviceAllocation: Hashable, Sendable {
 
   private static let format = "keelson.device-allocations/1"
 
-  /// Returns the edits that the plugin has requested. `specs` is called only if they include CDI
-  /// devices.
+  /// Returns the edits that the plugin has requested. `specs` is called only for CDI devices.
   public func containerEdits(
     onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
   ) throws(HostFailure) -> ContainerEdits {
@@ -55,8 +54,7 @@ public struct DeviceAllocation: Hashable, Sendable {
         "response": .string(Base64.encode(allocation.response)),
       ]
     }
-    let file: JSONValue = ["format": .string(format), "allocations": .array(entries)]
-    return Bytes(file.text() + "\n")
+    return encodeStateFile(format: format, ["allocations": .array(entries)])
   }
 
   public static func decode(_ bytes: Bytes) throws(PodFileError) -> [DeviceAllocation] {

@@ -3,8 +3,7 @@ public struct DeviceCandidates: Equatable, Sendable {
   let container: String
   let resource: String
   let count: Int
-  /// The devices that the pod already has. They are chosen first, because the scheduler has counted
-  /// them.
+  /// The devices that the pod already has. They are chosen first, as the scheduler counted them.
   let required: [String]
   let free: [String]
 
@@ -17,10 +16,8 @@ public struct DeviceCandidates: Equatable, Sendable {
     (container, self.resource, count) = (request.container, resource, request.counts[resource] ?? 0)
     let own = own.filter { $0.resource == resource }
     let earlier = own.filter { $0.container == request.container }.flatMap(\.ids)
-    let (finished, rest) = (
-      own.filter { request.predecessors.contains($0.container) }.flatMap(\.ids),
-      own.filter { !request.predecessors.contains($0.container) }.flatMap(\.ids)
-    )
+    let finished = own.filter { request.predecessors.contains($0.container) }.flatMap(\.ids)
+    let rest = own.filter { !request.predecessors.contains($0.container) }.flatMap(\.ids)
     let reusable = Set(finished).subtracting(rest).sorted()
     required = Array((earlier + reusable).filter { devices[$0] == true }.prefix(count))
     let taken = Set(finished + rest + others.filter { $0.resource == resource }.flatMap(\.ids))

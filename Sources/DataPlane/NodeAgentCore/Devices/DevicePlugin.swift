@@ -14,7 +14,7 @@ public struct DevicePlugin: Sendable {
   public static let optionsCall = PluginCall(
     method: "v1beta1.DevicePlugin/GetDevicePluginOptions", timeout: .seconds(10))
 
-  /// Reads a RegisterRequest. The endpoint is the name of a socket beside the node's own.
+  /// Reads a RegisterRequest. The endpoint is a socket path relative to the plugin directory.
   public static func parseRegistration(_ request: PluginMessage) throws(HostFailure) -> (
     resource: String, endpoint: String
   ) {

@@ -19,7 +19,7 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
 
   private static let format = "keelson.resource-claims/1"
 
-  /// Reads an entry of a desired pod's `resourceClaims`, or of the node's record.
+  /// Reads an entry of a desired pod's `resourceClaims`, or of the file that `encode` produces.
   init(_ json: JSONValue, in namespace: String) {
     (self.namespace, name, uid) = (namespace, json["name"]?.string ?? "", json["uid"]?.string ?? "")
     devices = (json["devices"]?.array ?? []).map(
@@ -52,8 +52,7 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
         "uid": .string(claim.uid), "devices": .array(devices),
       ]
     }
-    let file: JSONValue = ["format": .string(format), "claims": .array(entries)]
-    return Bytes(file.text() + "\n")
+    return encodeStateFile(format: format, ["claims": .array(entries)])
   }
 
   public static func decode(_ bytes: Bytes) throws(PodFileError) -> [PodResourceClaimAllocation] {
@@ -67,12 +66,10 @@ public struct PodResourceClaimAllocation: Hashable, Sendable {
 /// A claim of a pod, and the part of it that one container gets.
 public struct ContainerClaimUse: Hashable, Sendable {
   public let claim: PodResourceClaimAllocation
-  /// The names of the claim's requests that the container uses. An empty name stands for all of
-  /// them.
+  /// The names of the claim's requests that the container uses. An empty name means all requests.
   let requests: Set<String>
 
-  /// Returns the uses of all of the pod's claims, because each is prepared before any container
-  /// starts.
+  /// Returns an entry for every claim of the pod, as all are prepared before any container starts.
   static func claimUses(of container: CoreV1.Container, in pod: CoreV1.Pod) throws(HostFailure)
     -> [ContainerClaimUse]
   {

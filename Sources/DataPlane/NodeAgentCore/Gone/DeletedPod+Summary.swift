@@ -9,11 +9,7 @@ extension DeletedPod {
   public init?(
     _ stored: StoredPod, history: PodHistory, deletedAt: WallTime, log: (String, Int) -> Bytes
   ) {
-    guard
-      case .success(.object(let pod)) = Result(catching: {
-        try JSONValue(parsing: stored.spec.value)
-      })
-    else { return nil }
+    guard let pod = try? JSONValue(parsing: stored.spec.value).object else { return nil }
     let (meta, origin) = (ObjectMeta(of: pod), pod["origin"])
     self.init(namespace: meta.namespace, name: meta.name, uid: stored.uid, deletedAt: deletedAt)
     labels = meta.labels

@@ -3,8 +3,7 @@ public import EtcdAPI
 import JSON
 
 /// A simulated node, as in Kubemark: the real `AgentCore` with an in-memory disk and runtime.
-/// `keelson agent --hollow` runs many of them over real connections, and the simulator over
-/// simulated ones.
+/// `keelson agent --hollow` runs many over real connections, and the simulator over simulated ones.
 ///
 ///     store --> AgentCore --> commands --> disk, host, runtime --> events --> AgentCore
 public struct HollowNode: Core, Sendable {
@@ -101,10 +100,10 @@ public struct HollowNode: Core, Sendable {
       core.address = configuration.address
       core.entropy = configuration.seed
       agent = AgentCore(core)
+      let recovered = AgentCore.RecoveredState(lease: lease, pods: podUIDs.compactMap(storedPod))
       deliverToAgent(
-        [.nodeReport(report), .shutdown(shutdown), .start(recoveredState())], moment, &effects)
-    case .store(let event):
-      deliverToAgent([.store(event)], moment, &effects)
+        [.nodeReport(report), .shutdown(shutdown), .start(recovered)], moment, &effects)
+    case .store(let event): deliverToAgent([.store(event)], moment, &effects)
     case .resourcesMeasured(let available, let podUsage):
       (self.available, self.podUsage) = (available, podUsage)
       deliverToAgent([.resourcesMeasured(available)], moment, &effects)
@@ -157,10 +156,6 @@ public struct HollowNode: Core, Sendable {
   }
 
   // MARK: - Disk and runtime
-
-  private func recoveredState() -> AgentCore.RecoveredState {
-    AgentCore.RecoveredState(lease: lease, pods: disk.keys.sorted().compactMap(storedPod))
-  }
 
   private func storedPod(_ uid: String) -> StoredPod? {
     guard var pod = disk[uid] else { return nil }

@@ -28,8 +28,7 @@ struct HollowPod: Sendable {
     case spawning, paused, running, dead
   }
 
-  /// Simulates the loss of the supervisor, which also kills spawning processes and paused host
-  /// processes.
+  /// Simulates a killed supervisor. Spawning processes and paused host processes exit with it.
   mutating func simulateSupervisorLoss() {
     supervision = nil
     for (name, process) in processes {

@@ -77,7 +77,6 @@ public struct HollowRuntime: Sendable {
   public init(settings: Settings = Settings(), seed: UInt64) {
     self.settings = settings
     random = PRNG(seed: seed)
-    boot = ""
     boot = Hex.zeroPadded(random.next())
   }
 
@@ -124,10 +123,7 @@ public struct HollowRuntime: Sendable {
     into changes: inout [RuntimeChange]
   ) {
     // The lock is held, so the second supervisor exits immediately.
-    guard !isSupervised(uid) else {
-      changes.append(.supervisorExited(uid: uid, .normal))
-      return
-    }
+    guard !isSupervised(uid) else { return changes.append(.supervisorExited(uid: uid, .normal)) }
     var pod = pods[uid] ?? HollowPod()
     pod.supervision = PodSupervisorCore(observedState: pod.observedState ?? ObservedPodState())
     pods[uid] = pod
@@ -190,7 +186,7 @@ public struct HollowRuntime: Sendable {
     boot = Hex.zeroPadded(random.next())
   }
 
-  /// A disabled fault consumes no random number, so it does not change other runs.
+  /// A disabled fault consumes no random number, so it does not change a seed's simulation.
   private mutating func shouldInjectFault(_ probability: Probability) -> Bool {
     probability != .never && random.randomBool(probability)
   }

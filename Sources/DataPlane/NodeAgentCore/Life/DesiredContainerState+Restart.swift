@@ -2,8 +2,7 @@ import Base
 
 /// The restart decisions for a container attempt, shared by the planner and the status.
 extension DesiredContainerState {
-  /// Whether to restart after this exit. A stopped attempt has not completed, even if its exit code
-  /// is 0.
+  /// Whether to restart after this exit. A stopped attempt has not completed, even with code 0.
   func shouldRestart(after exit: ContainerExit, by rules: RestartRules) -> Bool {
     isStoppedWithoutFailure || isReset || rules.shouldRestart(after: exit)
       || (stop != nil && rules.policy != .never)

@@ -6,7 +6,7 @@ import Base
 /// the next one to start. Sidecars stop after all other containers, in reverse order (Kubernetes'
 /// pod lifecycle; the kubelet's computeInitContainerActions and termination_order.go).
 struct PodPlanBuilder {
-  private let view: PodPlanner.PlanInput
+  private let input: PodPlanner.PlanInput
   private let now: Instant
   private let backoff: RestartBackoff
   private var desiredState: DesiredPodState
@@ -18,11 +18,11 @@ struct PodPlanBuilder {
   /// minimumGracePeriodInSeconds).
   private static let graceSecondsMin: Int64 = 2
 
-  init(view: PodPlanner.PlanInput, now: Instant, backoff: RestartBackoff) {
-    self.view = view
+  init(input: PodPlanner.PlanInput, now: Instant, backoff: RestartBackoff) {
+    self.input = input
     self.now = now
     self.backoff = backoff
-    desiredState = view.desiredState ?? DesiredPodState(generation: 0, containers: [])
+    desiredState = input.desiredState ?? DesiredPodState(generation: 0, containers: [])
   }
 
   /// All effects of the plan, in order.
@@ -32,19 +32,18 @@ struct PodPlanBuilder {
     var desiredState = desiredState
     let isIdle = isSettled && isComplete
     desiredState.isReleased =
-      isIdle && (desiredState.isReleased || view.isSupervised || !desiredState.containers.isEmpty)
-    // Clear the sandbox before its teardown starts, so that a partial one is never treated as
-    // complete.
+      isIdle && (desiredState.isReleased || input.isSupervised || !desiredState.containers.isEmpty)
+    // Clear the sandbox before its teardown starts, so that a partial one never counts as complete.
     if isIdle { desiredState.sandbox = nil }
-    if desiredState != view.desiredState ?? DesiredPodState(generation: 0, containers: []) {
+    if desiredState != input.desiredState ?? DesiredPodState(generation: 0, containers: []) {
       desiredState.generation += 1
       effects.append(.saveDesiredState(desiredState))
     }
-    if !view.isSupervised && needsSupervisor { effects.append(.startSupervisor) }
-    guard isIdle, !view.isSupervised else { return effects }
-    if !view.hasNoHostResources {
+    if !input.isSupervised && needsSupervisor { effects.append(.startSupervisor) }
+    guard isIdle, !input.isSupervised else { return effects }
+    if !input.hasNoHostResources {
       effects.append(.tearDown)
-    } else if case .remove = view.intent {
+    } else if case .remove = input.intent {
       effects.append(.removePod)
     }
     return effects
@@ -58,10 +57,10 @@ struct PodPlanBuilder {
       return stopPod(pod)
     }
     let isFinished = progress.isFinished(pod)
-    if view.suspension != nil, !isFinished { return stopPod(pod) }
+    if input.suspension != nil, !isFinished { return stopPod(pod) }
     if let setup = pod.setup, !isFinished {
       guard switchToReadySandbox(graceSeconds: pod.gracePeriodSeconds) else { return }
-      if desiredState.sandbox != nil, view.resizeRejection == nil {
+      if desiredState.sandbox != nil, input.resizeRejection == nil {
         desiredState.resources = setup.resources
       }
     }
@@ -77,16 +76,16 @@ struct PodPlanBuilder {
     removeContainers(notIn: pod)
     if isFinished {
       stopSidecars(graceSeconds: pod.gracePeriodSeconds)
-    } else if let deadline = view.activeDeadline {
+    } else if let deadline = input.activeDeadline {
       requeue(at: deadline)
     }
   }
 
   private func podFailure(of pod: Pod) -> PodFailure? {
     if let existing = desiredState.failure { return existing }
-    if view.desiredState == nil, let rejection = view.rejection { return rejection }
+    if input.desiredState == nil, let rejection = input.rejection { return rejection }
     if progress.isFinished(pod) { return nil }
-    guard let deadline = view.activeDeadline, deadline <= now else { return view.eviction }
+    guard let deadline = input.activeDeadline, deadline <= now else { return input.eviction }
     return .deadlineExceeded
   }
 
@@ -97,7 +96,7 @@ struct PodPlanBuilder {
   /// Puts the ready sandbox into the desired state. Returns false while containers of an earlier
   /// sandbox are still running.
   private mutating func switchToReadySandbox(graceSeconds: Int) -> Bool {
-    guard let readySandbox = view.readySandbox else { return true }
+    guard let readySandbox = input.readySandbox else { return true }
     if readySandbox.sandbox.id != desiredState.sandbox?.id, !isSettled {
       for index in desiredState.containers.indices
       where !progress.hasTerminated(desiredState.containers[index]) {
@@ -107,11 +106,11 @@ struct PodPlanBuilder {
     }
     desiredState.sandbox = readySandbox.sandbox
     desiredState.addresses = readySandbox.addresses
-    desiredState.admittedAt = desiredState.admittedAt ?? view.admittedAt
+    desiredState.admittedAt = desiredState.admittedAt ?? input.admittedAt
     return true
   }
 
-  /// Kills all containers, and then marks them to start again in order. Returns false until then.
+  /// Kills all containers, and then marks them to restart in order. Returns false while any runs.
   private mutating func restartAllContainers(_ pod: Pod) -> Bool {
     let indices = (pod.initContainers + pod.containers).compactMap { index(of: $0.name) }
     let running = indices.filter { !progress.hasTerminated(desiredState.containers[$0]) }
@@ -122,15 +121,14 @@ struct PodPlanBuilder {
   }
 
   private func runnableContainers(_ pod: Pod, isFinished: Bool) -> [ContainerSpec] {
-    // A finished pod that runs as OCI containers no longer has a sandbox, so an image change does
-    // not restart it.
+    // A finished pod of OCI containers has no sandbox, so an image change does not restart it.
     if isFinished, pod.setup != nil { return [] }
     var due: [ContainerSpec] = []
     let hasStarted = progress.isInitialized(pod)
     for spec in pod.initContainers {
       if pod.isSidecar(spec.name) {
         if !isFinished { due.append(spec) }
-        if !hasStarted && !view.health.started.contains(spec.name) { return due }
+        if !hasStarted && !input.health.started.contains(spec.name) { return due }
       } else if !hasStarted, !progress.hasCompleted(spec.name) {
         return due + [spec]
       }
@@ -159,14 +157,13 @@ struct PodPlanBuilder {
     let isChanged =
       template.map { $0.imageName != container.spec.oci?.imageName } ?? (container.spec != spec)
     switch progress.phase(of: container) {
-    case .pending:
-      break
+    case .pending: break
     case .running:
       guard container.stop == nil else { return }
       if isChanged {
         stopContainer(index, graceSeconds: pod.gracePeriodSeconds)
-      } else if view.health.failing.contains(spec.name) {
-        let grace = view.health.probeGracePeriods[spec.name] ?? pod.gracePeriodSeconds
+      } else if input.health.failing.contains(spec.name) {
+        let grace = input.health.probeGracePeriods[spec.name] ?? pod.gracePeriodSeconds
         stopContainer(index, graceSeconds: grace, isProbeFailure: true)
       } else if let template {
         resizeContainer(index, to: template, graceSeconds: pod.gracePeriodSeconds)
@@ -185,7 +182,7 @@ struct PodPlanBuilder {
       } else if shouldRestart {
         let consecutiveRestarts = container.consecutiveRestarts(before: exit, backoff)
         let due =
-          (view.exitObservedTimes[spec.name] ?? now)
+          (input.exitObservedTimes[spec.name] ?? now)
           + backoff.restartDelay(restarts: consecutiveRestarts)
         if due <= now {
           startContainer(spec, of: pod, consecutiveRestarts: consecutiveRestarts + 1)
@@ -203,13 +200,13 @@ struct PodPlanBuilder {
     let last = desiredState[spec.name]
     // The observed state is ahead only after the desired state was lost. Its attempt must not run
     // again.
-    let attempt = max((last?.attempt ?? 0) + 1, view.observedState?[spec.name]?.attempt ?? 0)
-    guard var spec = pod.setup == nil ? spec : view.preparedSpecs[spec.name] else {
+    let attempt = max((last?.attempt ?? 0) + 1, input.observedState?[spec.name]?.attempt ?? 0)
+    guard var spec = pod.setup == nil ? spec : input.preparedSpecs[spec.name] else {
       isPreparing = true
       return effects.append(.prepare(container: spec.name, attempt: attempt))
     }
     spec.oci?.sandboxID = desiredState.sandbox?.id ?? ""
-    if view.resizeRejection != nil {
+    if input.resizeRejection != nil {
       // The resize was rejected, so keep the previous resources. A container that has never run has
       // none, so it waits.
       guard let current = last?.spec.oci?.resources else { return }
@@ -226,12 +223,11 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Applies new resources to a running container: in place, unless its resize policy requires a
-  /// restart.
+  /// Resizes a running container in place, unless its resize policy requires a restart.
   private mutating func resizeContainer(
     _ index: Int, to template: ContainerTemplate, graceSeconds: Int
   ) {
-    guard view.resizeRejection == nil,
+    guard input.resizeRejection == nil,
       let current = desiredState.containers[index].spec.oci?.resources,
       current != template.resources
     else { return }
@@ -242,8 +238,7 @@ struct PodPlanBuilder {
     }
   }
 
-  /// Stops containers that are no longer in the pod, and removes them from the desired state after
-  /// they exit.
+  /// Stops containers that are no longer in the pod, and then removes them from the desired state.
   private mutating func removeContainers(notIn pod: Pod) {
     let names = Set(pod.containerNames)
     for index in desiredState.containers.indices.reversed()
@@ -258,9 +253,9 @@ struct PodPlanBuilder {
 
   // MARK: - Stopping
 
-  /// Hooks and signals wait while proxies may still send the pod new connections.
+  /// Stops all containers, once proxies no longer send the pod new connections.
   mutating func stopPod(_ pod: Pod) {
-    if let start = view.gracePeriodStart, now < start, isRunningAnything {
+    if let start = input.gracePeriodStart, now < start, isRunningAnything {
       return requeue(at: start)
     }
     stopAllContainers(graceSeconds: pod.gracePeriodSeconds)
@@ -269,7 +264,7 @@ struct PodPlanBuilder {
   mutating func stopAllContainers(graceSeconds: Int) {
     var haveOthersExited = true
     for index in desiredState.containers.indices
-    where !view.sidecars.contains(desiredState.containers[index].spec.name) {
+    where !input.sidecars.contains(desiredState.containers[index].spec.name) {
       haveOthersExited = haveOthersExited && progress.hasTerminated(desiredState.containers[index])
       stopContainer(index, graceSeconds: graceSeconds)
     }
@@ -281,17 +276,17 @@ struct PodPlanBuilder {
     if haveOthersExited || graceSeconds == 0 { return stopSidecars(graceSeconds: graceSeconds) }
     // Run the sidecars' preStop hooks now; only their stop signals are ordered. A sidecar proxy's
     // hook drains it while the other containers stop.
-    for name in view.sidecars where view.health.preStops[name] == .pending {
+    for name in input.sidecars where input.health.preStops[name] == .pending {
       effects.append(.preStop(container: name))
     }
   }
 
   /// Stops the sidecars one at a time in reverse order, or all together if the grace period is 0.
   private mutating func stopSidecars(graceSeconds: Int) {
-    for name in view.sidecars.reversed() {
+    for name in input.sidecars.reversed() {
       guard let index = index(of: name), !progress.hasTerminated(desiredState.containers[index])
       else { continue }
-      stopContainer(index, graceSeconds: graceSeconds, since: view.gracePeriodStart)
+      stopContainer(index, graceSeconds: graceSeconds, since: input.gracePeriodStart)
       if graceSeconds > 0 { return }
     }
   }
@@ -305,13 +300,13 @@ struct PodPlanBuilder {
     let container = desiredState.containers[index]
     // The container exited by itself, which must not look like a requested stop.
     if case .exited = progress.phase(of: container) { return }
-    let disruption = (view.eviction ?? desiredState.failure)?.disruption ?? view.suspension
+    let disruption = (input.eviction ?? desiredState.failure)?.disruption ?? input.suspension
     let graceMax = disruption?.graceSecondsMax ?? .max
     let grace = Int64(max(0, min(graceSeconds, graceMax))) * 1000
     var since = since
     if let earlier = container.stop, earlier.graceMilliseconds <= grace { return }
     if grace > 0, container.stop == nil, case .running = progress.phase(of: container),
-      let preStop = view.health.preStops[container.spec.name]
+      let preStop = input.health.preStops[container.spec.name]
     {
       switch preStop {
       case .pending: return effects.append(.preStop(container: container.spec.name))
@@ -333,7 +328,7 @@ struct PodPlanBuilder {
   // MARK: - Pod state
 
   private var progress: PodProgress {
-    PodProgress(desiredState: desiredState, observedState: view.observedState)
+    PodProgress(desiredState: desiredState, observedState: input.observedState)
   }
 
   /// Whether the supervisor has processed the desired state, and no container runs or is about to.
@@ -342,18 +337,12 @@ struct PodPlanBuilder {
   }
 
   private var isRunningAnything: Bool {
-    (view.observedState?.containers ?? []).contains { container in
-      switch container.state {
-      case .running: true
-      case .exited: false
-      }
-    }
+    (input.observedState?.containers ?? []).contains { $0.running != nil }
   }
 
-  /// Whether no container needs to be restarted, now or later. It is meaningful only if `isSettled`
-  /// is true.
+  /// Whether no container needs to be restarted, now or later. Meaningful only if `isSettled`.
   private var isComplete: Bool {
-    switch view.intent {
+    switch input.intent {
     case .stop, .remove, .invalid: true
     case .run(let pod): desiredState.failure != nil || progress.isFinished(pod)
     }
@@ -367,7 +356,7 @@ struct PodPlanBuilder {
       if case .pending = progress.phase(of: container) { container.stop == nil } else { false }
     }
     // The sandbox in the desired state may have been lost in a reboot.
-    if wouldStart, desiredState.sandbox != nil, view.readySandbox == nil { return false }
-    return isRunningAnything || !desiredState.containers.allSatisfy(progress.hasTerminated)
+    if wouldStart, desiredState.sandbox != nil, input.readySandbox == nil { return false }
+    return !isSettled
   }
 }

@@ -1,15 +1,14 @@
 public import Base
 
-/// Decides the next actions for one pod. It is a pure function of the pod's state and the current
-/// time.
+/// Decides the next actions for one pod, as a pure function of its state and the current time.
 ///
 ///     pod spec -------\
 ///     prerequisites ---+--> plan --> prepare a container, save the desired state,
 ///     desired state ---|             start the supervisor, requeue, tear down, remove the pod
 ///     observed state -/
 ///
-/// It is level-triggered: the same view always produces the same plan, and after a crash between
-/// any two effects, the next plan continues from the resulting view.
+/// It is level-triggered: the same input always produces the same plan, and after a crash between
+/// any two effects, the next plan continues from the resulting state.
 public struct PodPlanner: Sendable {
   public var backoff: RestartBackoff
 
@@ -58,16 +57,15 @@ public struct PodPlanner: Sendable {
     /// Whether the pod has no resources on the host other than its directory.
     public var hasNoHostResources = true
     public var eviction: PodFailure?
-    /// Set while the containers are stopped for a node shutdown, to be restarted when the node
-    /// starts again.
+    /// Set while the containers are stopped for a node shutdown, after which they restart.
     public var suspension: DisruptionSettings?
     public var resizeRejection: WaitingReason?
     public var runtime = RuntimeClass.process
 
     public init(
       intent: DesiredAction, desiredState: DesiredPodState? = nil,
-      observedState: ObservedPodState? = nil,
-      isSupervised: Bool = false, exitObservedTimes: [String: Instant] = [:]
+      observedState: ObservedPodState? = nil, isSupervised: Bool = false,
+      exitObservedTimes: [String: Instant] = [:]
     ) {
       self.intent = intent
       self.desiredState = desiredState
@@ -103,7 +101,7 @@ public struct PodPlanner: Sendable {
   }
 
   public enum Effect: Hashable, Sendable {
-    /// This attempt is due: create its spec, and plan again with it.
+    /// A start of the container is due: create its spec, and plan again with that spec.
     case prepare(container: String, attempt: Int)
     /// Save this desired state durably, and then notify the supervisor if there is one.
     case saveDesiredState(DesiredPodState)
@@ -119,14 +117,14 @@ public struct PodPlanner: Sendable {
     case removePod
   }
 
-  public func plan(_ view: PlanInput, now: Instant) -> [Effect] {
-    var builder = PodPlanBuilder(view: view, now: now, backoff: backoff)
-    switch view.intent {
+  public func plan(_ input: PlanInput, now: Instant) -> [Effect] {
+    var builder = PodPlanBuilder(input: input, now: now, backoff: backoff)
+    switch input.intent {
     case .run(let pod): builder.planRunningPod(pod)
     case .stop(let pod): builder.stopPod(pod)
     case .remove(let graceSeconds): builder.stopAllContainers(graceSeconds: graceSeconds)
     // The missing object may still be created, so the pod's other containers keep running.
-    case .invalid(.unavailable, isDeleted: false) where view.eviction == nil: break
+    case .invalid(.unavailable, isDeleted: false) where input.eviction == nil: break
     case .invalid: builder.stopAllContainers(graceSeconds: Pod.graceSecondsDefault)
     }
     return builder.finalEffects

@@ -39,8 +39,7 @@ struct PodProgress {
     return desired.shouldRestart(after: exit, by: rules) ? nil : exit
   }
 
-  /// Whether a container's desired state belongs to the pod's current sandbox. False if it has no
-  /// desired state.
+  /// Whether a container has a desired state that belongs to the pod's current sandbox.
   func isInCurrentSandbox(_ container: String) -> Bool {
     guard let desired = desiredState?[container] else { return false }
     return desiredState?.sandbox.map { $0.id == desired.spec.oci?.sandboxID } ?? true

@@ -1,5 +1,5 @@
 /// The delay before a container restarts, as in the kubelet: none for the first restart, and then
-/// `base`, doubling up to `longest`. A run of `resetAfter` resets the backoff.
+/// `base`, doubling up to `longest`. It is reset after the container has run for `resetAfter`.
 public struct RestartBackoff: Equatable, Sendable {
   public var base: Duration
   public var longest: Duration

@@ -45,8 +45,9 @@ public struct CRILogDecoder: Sendable {
 
   /// Decodes `<time> <stream> <F or P> <text>`. As in the kubelet, other lines are skipped.
   private mutating func decodeLine(_ line: Bytes, into output: inout ByteBuffer) {
-    guard let first = Self.indexOfSpace(line, from: 0),
-      let second = Self.indexOfSpace(line, from: first + 1), second + 2 <= line.count
+    guard let first = line.firstOffset(where: { $0 == UInt8(ascii: " ") }),
+      let second = line.firstOffset(from: first + 1, where: { $0 == UInt8(ascii: " ") }),
+      second + 2 <= line.count
     else { return }
     let isFullLine = line[second + 1] == UInt8(ascii: "F")
     let time = line[0..<first]
@@ -70,12 +71,4 @@ public struct CRILogDecoder: Sendable {
     bytesLeft = left - allowed.count
   }
 
-  private static func indexOfSpace(_ line: Bytes, from start: Int) -> Int? {
-    var offset = start
-    while offset < line.count {
-      if line[offset] == UInt8(ascii: " ") { return offset }
-      offset += 1
-    }
-    return nil
-  }
 }

@@ -6,8 +6,7 @@ public struct PodLogInfo: Equatable, Sendable {
   public let containers: [String]
   /// Nil before the first container has run.
   public let observedState: ObservedPodState?
-  /// The containers that have exited and will restart. Their last attempt counts as the previous
-  /// one.
+  /// The containers that have exited and will restart. `previous` selects their last attempt.
   public let restarting: Set<String>
 
   public init(
@@ -61,17 +60,14 @@ extension AgentCore {
   /// Returns the log information of the pod with this name, if the node has one. If there are
   /// several, as during a replacement, it prefers one that is not terminating.
   public func logInfo(namespace: String, name: String) -> PodLogInfo? {
-    var found: PodLogInfo?
-    for uid in pods.keys.sorted() {
-      guard let info = pods[uid]?.logInfo(namespace: namespace, name: name) else { continue }
-      if found == nil || !info.isEnding { found = info.place }
+    let named = podUIDs.compactMap { pods[$0] }.filter {
+      $0.pod?.namespace == namespace && $0.pod?.name == name
     }
-    return found
+    let active = named.last { $0.pod?.isDeleted == false && $0.storedSpec?.isKeyDeleted != true }
+    return (active ?? named.first)?.logInfo
   }
 
-  public func logInfo(uid: String) -> PodLogInfo? {
-    pods[uid]?.logInfo
-  }
+  public func logInfo(uid: String) -> PodLogInfo? { pods[uid]?.logInfo }
 }
 
 extension AgentPod {
@@ -85,9 +81,7 @@ extension AgentPod {
 
   /// The containers that wait to restart. As in the pod status, their exit is their last state.
   private var restarting: Set<String> {
-    guard case .run(let pod) = intent,
-      !PodProgress(desiredState: desiredState, observedState: observedState).isFinished(pod)
-    else { return [] }
+    guard case .run(let pod) = intent, !progress.isFinished(pod) else { return [] }
     let names = (observedState?.containers ?? []).compactMap { container -> String? in
       guard case .exited(let exit) = container.state else { return nil }
       return pod.restartRules(of: container.name).shouldRestart(after: exit) ? container.name : nil
@@ -95,11 +89,4 @@ extension AgentPod {
     return Set(names)
   }
 
-  fileprivate func logInfo(namespace: String, name: String) -> (place: PodLogInfo, isEnding: Bool)?
-  {
-    guard let pod, pod.namespace == namespace, pod.name == name, let info = logInfo else {
-      return nil
-    }
-    return (info, pod.isDeleted || storedSpec?.isKeyDeleted == true)
-  }
 }

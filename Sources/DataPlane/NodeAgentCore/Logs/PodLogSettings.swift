@@ -25,17 +25,18 @@ public struct PodLogSettings: Hashable, Sendable {
   public init() {}
 
   public var encoded: Bytes {
-    var object = JSONObject()
-    object["format"] = .string(Self.format)
-    object["maxSize"] = .number(JSONNumber(rotation.fileBytesMax))
-    object["maxFiles"] = .number(JSONNumber(Int64(rotation.filesMax)))
-    object["location"] = location.map {
+    let location = location.map { location -> JSONValue in
       [
-        "directory": .string($0.directory), "owner": .string($0.owner),
-        "linkPrefix": .string($0.linkPrefix),
+        "directory": .string(location.directory), "owner": .string(location.owner),
+        "linkPrefix": .string(location.linkPrefix),
       ]
     }
-    return Bytes(JSONValue.object(object).text() + "\n")
+    return encodeStateFile(
+      format: Self.format,
+      [
+        "maxSize": .integer(rotation.fileBytesMax), "maxFiles": .integer(rotation.filesMax),
+        "location": location,
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {

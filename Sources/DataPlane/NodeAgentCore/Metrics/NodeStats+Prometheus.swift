@@ -14,10 +14,9 @@ extension NodeStats {
     let containers = pods.flatMap { pod in
       pod.containers.map { Row($0, pod.labels(adding: ["container": $0.container.name])) }
     }
+    let totals = pods.map { Row($0.total, $0.labels(adding: [:])) }
     Self.addUsageMetrics("node", of: [Row(host)], to: &writer) { $0 }
-    Self.addUsageMetrics("pod", of: pods.map { Row($0, $0.labels(adding: [:])) }, to: &writer) {
-      $0.total
-    }
+    Self.addUsageMetrics("pod", of: totals, to: &writer) { $0 }
     Self.addUsageMetrics("container", of: containers, to: &writer) { $0.counters }
     Self.addStartTimeMetrics(of: containers, to: &writer)
     return writer.text
@@ -74,9 +73,7 @@ extension NodeStats {
     writer.addMetric(
       "container_start_time_seconds", "Container start time, in seconds since the Unix epoch.",
       of: rows
-    ) {
-      Double($0.container.run.startedAt.milliseconds) / 1000
-    }
+    ) { Double($0.container.run.startedAt.milliseconds) / 1000 }
   }
 
   private static func addThrottlingMetrics(
@@ -85,21 +82,15 @@ extension NodeStats {
     let prefix = "container_cpu_cfs"
     writer.addMetric(
       "\(prefix)_periods_total", "Number of elapsed CPU limit enforcement periods.", of: rows
-    ) {
-      $0.periods
-    }
+    ) { $0.periods }
     writer.addMetric(
       "\(prefix)_throttled_periods_total", "Number of periods in which the CPU was throttled.",
       of: rows
-    ) {
-      $0.throttledPeriods
-    }
+    ) { $0.throttledPeriods }
     writer.addMetric(
       "\(prefix)_throttled_seconds_total", "Total time that the CPU was throttled, in seconds.",
       of: rows
-    ) {
-      $0.throttledTime.inSeconds
-    }
+    ) { $0.throttledTime.inSeconds }
   }
 
   private static func addMemoryMetrics(of rows: [Row<CgroupStats>], to writer: inout MetricsWriter)
@@ -116,14 +107,10 @@ extension NodeStats {
     writer.addMetric("container_memory_swap", "Swap in use, in bytes.", of: rows) { $0.swapBytes }
     writer.addMetric(
       "container_spec_memory_limit_bytes", "Memory limit in bytes, or 0 if unlimited.", of: rows
-    ) {
-      group -> Int64 in group.memoryLimitBytes ?? 0
-    }
+    ) { group -> Int64 in group.memoryLimitBytes ?? 0 }
     writer.addMetric(
       "container_oom_events_total", "Number of processes killed by the OOM killer.", of: rows
-    ) {
-      $0.outOfMemoryKills
-    }
+    ) { $0.outOfMemoryKills }
   }
 
   private static func addLimitMetrics(of rows: [Row<CgroupStats>], to writer: inout MetricsWriter) {
@@ -133,9 +120,7 @@ extension NodeStats {
     }
     writer.addMetric(
       "container_spec_cpu_period", "Period of the CPU limit, in microseconds.", of: rows
-    ) {
-      _ -> Int64? in CgroupValues.periodMicroseconds
-    }
+    ) { _ -> Int64? in CgroupValues.periodMicroseconds }
     writer.addMetric("container_threads", "Number of threads in the container.", of: rows) {
       $0.threads
     }

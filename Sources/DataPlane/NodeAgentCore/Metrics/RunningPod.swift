@@ -51,9 +51,7 @@ extension AgentCore {
   /// Whether each of the pod's regular containers has been started at least once.
   public func haveAllContainersStarted(_ uid: String) -> Bool {
     guard let observedState = pods[uid]?.observedState, let containers = pods[uid]?.pod?.containers
-    else {
-      return false
-    }
+    else { return false }
     return containers.allSatisfy { observedState[$0.name] != nil }
   }
 }

@@ -23,8 +23,7 @@ public struct VolumeStats: Hashable, Sendable {
     self.inodes = inodes
   }
 
-  /// A description of the shortage, or nil if at least 3% of both the space and the inodes are
-  /// free.
+  /// A description of the shortage; nil if at least 3% of both the space and the inodes are free.
   var shortage: String? {
     if bytes.total > 0, bytes.free < bytes.total / 33 {
       return "\(bytes.free >> 20) of \(bytes.total >> 20) MiB are free"

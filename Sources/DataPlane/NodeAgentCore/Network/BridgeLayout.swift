@@ -34,8 +34,7 @@ public struct BridgeLayout: Equatable, Sendable {
     ("keelson-n\(index + 1)", hardwareAddress.dropLast() + [UInt8(index)])
   }
 
-  /// Returns the `nft -f` script that masquerades the nodes' outbound traffic with the host's
-  /// address.
+  /// Returns the `nft -f` script that masquerades the nodes' outbound traffic as the host's.
   ///
   /// The cluster's ranges are excluded by address, not by link, because on many hosts even bridged
   /// packets pass through this chain.

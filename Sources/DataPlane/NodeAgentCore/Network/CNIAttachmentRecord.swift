@@ -18,13 +18,13 @@ public struct CNIAttachmentRecord: Equatable, Sendable {
   }
 
   public var encoded: Bytes {
-    let value: JSONValue = [
-      "format": .string(Self.format), "containerID": .string(attachment.containerID),
-      "ifname": .string(attachment.interfaceName), "link": .string(link.name),
-      "ports": .array(link.ports.map(\.json)),
-      "addresses": .array(addresses.map { .string($0.description) }),
-    ]
-    return Bytes(value.text() + "\n")
+    encodeStateFile(
+      format: Self.format,
+      [
+        "containerID": .string(attachment.containerID), "ifname": .string(attachment.interfaceName),
+        "link": .string(link.name), "ports": .array(link.ports.map(\.json)),
+        "addresses": .strings(addresses.map(\.description)),
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {

@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import Objects
 
 /// A list of CNI plugins, each with the configuration that it gets for one pod (CNI specification
 /// 1.1, sections 1 to 3).
@@ -49,7 +50,7 @@ public struct CNIChain: Equatable, Sendable {
         JSONValue.array(
           ids.map { ["containerID": .string($0), "ifname": .string(PodLink.defaultPodInterface)] })
       }
-      return Bytes(JSONValue.object(input).text())
+      return input.bytes
     }
 
     /// Returns the standard input for an operation on a pod. For ADD, `previous` is the result of
@@ -57,7 +58,7 @@ public struct CNIChain: Equatable, Sendable {
     public func podCommandInput(previous: PodNetworkResult?) -> Bytes {
       var input = configuration
       input["prevResult"] = previous?.json
-      return Bytes(JSONValue.object(input).text())
+      return input.bytes
     }
 
     /// Passes the plugin the runtime arguments for the capabilities that it declares.
@@ -79,12 +80,7 @@ public struct CNIChain: Equatable, Sendable {
     parsing bytes: Bytes, path: String, ports: [PortMapping],
     bandwidth: PodBandwidth = PodBandwidth(), settings: NetworkSettings
   ) throws(HostFailure) {
-    let list: JSONValue
-    do {
-      list = try JSONValue(parsing: bytes)
-    } catch {
-      throw HostFailure("\(path) is not valid JSON: \(error)")
-    }
+    let list = try JSONValue(parsing: bytes) { HostFailure("\(path) is not valid JSON: \($0)") }
     guard list["name"]?.string != nil else {
       throw HostFailure(
         "the CNI configuration \(path) does not specify a network name: set \"name\"")
@@ -130,9 +126,8 @@ public struct CNIChain: Equatable, Sendable {
       && !(command == .check && disablesCheck) && !(command == .collectGarbage && disablesGC)
   }
 
-  /// Returns the highest version that both the list and Keelson support (CNI §1, "Version
-  /// considerations"). If there is none, it returns the list's own version, for the plugins to
-  /// validate.
+  /// Returns the highest version that both the configuration and Keelson support (CNI §1, "Version
+  /// considerations"), or else the configuration's own version, for the plugins to validate.
   private static func highestSupportedVersion(of list: JSONValue) -> JSONValue? {
     let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
     let known: [JSONValue] = ["1.1.0", "1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]

@@ -66,17 +66,13 @@ public struct CNIRequest: Sendable {
 
   public static func versionResponse(to input: Bytes) -> Bytes {
     let value: JSONValue = [
-      "cniVersion": version(in: input),
-      "supportedVersions": .array(versions.map(JSONValue.string)),
+      "cniVersion": version(in: input), "supportedVersions": .strings(versions),
     ]
     return Bytes(value.text() + "\n")
   }
 
   fileprivate static func version(in input: Bytes) -> JSONValue {
-    guard case .success(let value) = Result(catching: { try JSONValue(parsing: input) }),
-      let version = value["cniVersion"]?.string
-    else { return "1.1.0" }
-    return .string(version)
+    .string((try? JSONValue(parsing: input))?["cniVersion"]?.string ?? "1.1.0")
   }
 
   public init(input: Bytes, environment: (String) -> String?) throws(CNIError) {
@@ -90,11 +86,8 @@ public struct CNIRequest: Sendable {
       throw CNIError(
         .invalidEnvironment, "CNI_COMMAND must be ADD, DEL, CHECK, STATUS, GC or VERSION")
     }
-    let configuration: JSONValue
-    do {
-      configuration = try JSONValue(parsing: input)
-    } catch {
-      throw CNIError(.undecodable, "the network configuration is not valid JSON: \(error)")
+    let configuration = try JSONValue(parsing: input) {
+      CNIError(.undecodable, "the network configuration is not valid JSON: \($0)")
     }
     let version = configuration["cniVersion"]?.string ?? ""
     let supported = Self.versions.filter(command.isSupported(in:))
@@ -214,8 +207,7 @@ public struct CNIRequest: Sendable {
       .invalidConfiguration, "invalid \"\(field)\" in the CNI configuration: specify \(expected)")
   }
 
-  /// Whether `text` has the syntax of network names and container IDs, which is safe in paths and
-  /// in nftables rules.
+  /// Whether `text` is a valid network name or container ID, and so is safe in paths and nft rules.
   static func isValidName(_ text: String, bytesMax: Int) -> Bool {
     text.utf8.first.map(\.isLetterOrDigit) == true && text.utf8.count <= bytesMax
       && text.utf8.allSatisfy { $0.isLetterOrDigit || "_.-".utf8.contains($0) }

@@ -112,17 +112,12 @@ public struct NodeRouting: Hashable, Sendable {
   }
 
   public var encoded: Bytes {
-    let value: JSONValue = [
-      "format": .string(Self.format), "range": .string(range.description),
-      "tag": .number(JSONNumber(Int64(tag))),
-    ]
-    return Bytes(value.text() + "\n")
+    encodeStateFile(format: Self.format, ["range": .string("\(range)"), "tag": .integer(tag)])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
     guard let range = IPRange(try file["range"].string()) else { throw .invalid(field: "range") }
-    let tag: UInt32 = try file["tag"].integer()
-    (self.range, self.tag) = (range, tag)
+    (self.range, tag) = (range, try file["tag"].integer())
   }
 }

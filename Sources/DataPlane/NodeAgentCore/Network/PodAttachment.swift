@@ -20,15 +20,12 @@ public struct PodAttachment: Equatable, Sendable {
   }
 
   public var encoded: Bytes {
-    var object = JSONObject()
-    object["format"] = .string(Self.format)
-    object["namespace"] = .string(pod.namespace)
-    object["name"] = .string(pod.name)
-    object["uid"] = .string(pod.uid)
-    object["sandbox"] = .string(sandboxID)
-    object["ports"] = .array(ports.map(\.json))
-    object["chain"] = chain?.json
-    return Bytes(JSONValue.object(object).text() + "\n")
+    encodeStateFile(
+      format: Self.format,
+      [
+        "namespace": .string(pod.namespace), "name": .string(pod.name), "uid": .string(pod.uid),
+        "sandbox": .string(sandboxID), "ports": .array(ports.map(\.json)), "chain": chain?.json,
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {

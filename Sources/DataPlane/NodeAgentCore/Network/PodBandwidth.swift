@@ -10,8 +10,7 @@ public struct PodBandwidth: Hashable, Sendable {
   private static let directions = ["ingress", "egress"]
   /// The range that Kubernetes accepts: 1k to 1P.
   private static let bitsPerSecond: ClosedRange<Int64> = 1000...1_000_000_000_000_000
-  /// The allowed burst sizes. A burst must hold a jumbo frame, and the bandwidth plugin rejects
-  /// large values.
+  /// A burst must hold a jumbo frame, and the bandwidth plugin rejects large values.
   private static let burstBits: ClosedRange<Int64> = (1 << 17)...Int64(UInt32.max)
 
   public init() {}

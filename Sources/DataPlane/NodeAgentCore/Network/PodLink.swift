@@ -104,8 +104,7 @@ public struct PodLink: Equatable, Sendable {
   private static func nftMatchExpression(_ port: PortMapping, _ family: IPFamily) -> String? {
     let match = "\(port.transport.rawValue) dport \(port.hostPort)"
     if port.hostAddress.isEmpty { return match }
-    // The API server does not validate this string, so it is parsed and never passed to nft
-    // verbatim.
+    // The API server does not validate `hostIP`, so it is parsed and never passed to nft verbatim.
     guard let address = IPAddress(port.hostAddress), address.family == family else { return nil }
     return address.bits == 0 ? match : "\(family.nftName) daddr \(address) \(match)"
   }

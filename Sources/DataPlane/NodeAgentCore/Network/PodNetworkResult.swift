@@ -12,11 +12,7 @@ public struct PodNetworkResult: Equatable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    do {
-      json = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+    json = try JSONValue(parsing: bytes, orThrow: PodFileError.notJSON)
   }
 
   public var encoded: Bytes { Bytes(json.text() + "\n") }

@@ -56,15 +56,12 @@ extension PortMapping {
       transport: transport, hostAddress: address == "0.0.0.0" ? "" : address,
       hostPort: try number("hostPort"), podPort: try number("containerPort"))
   }
-}
 
-extension PortMapping {
   /// The mapping in the format of CNI's `portMappings` capability.
   var json: JSONValue {
     [
       "protocol": .string(transport.rawValue), "hostIP": .string(hostAddress),
-      "hostPort": .number(JSONNumber(Int64(hostPort))),
-      "containerPort": .number(JSONNumber(Int64(podPort))),
+      "hostPort": .integer(hostPort), "containerPort": .integer(podPort),
     ]
   }
 

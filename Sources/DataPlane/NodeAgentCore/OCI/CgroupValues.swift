@@ -66,16 +66,14 @@ public struct CgroupValues: Equatable, Sendable {
     return values
   }
 
-  /// Returns only the settings for the specified limits, without shares or swap, as used for host
-  /// processes.
+  /// Returns the settings for a host process: only the specified limits, without shares or swap.
   public func limitSettings(_ version: CgroupVersion) -> [FileSetting] {
     (memoryBytes == nil ? [] : [memoryLimitSetting(version)])
       + (quotaMicroseconds == nil ? [] : [cpuQuotaSetting(version)])
   }
 
   /// Returns all settings, in an order that the kernel accepts for a cgroup whose memory limit is
-  /// `oldMemoryBytes`. Memory comes first, because only it can be rejected, and then nothing has
-  /// changed.
+  /// `oldMemoryBytes`. Only memory can be rejected, so it comes first: a rejection changes nothing.
   public func orderedSettings(
     _ version: CgroupVersion, hasSwapAccounting: Bool, oldMemoryBytes: Int64? = nil
   ) -> [FileSetting] {
@@ -129,7 +127,7 @@ public struct CgroupValues: Equatable, Sendable {
     FileSetting(version.memoryFile, version.text(ofLimit: memoryBytes))
   }
 
-  /// The period keeps the kernel's default.
+  /// Sets only the quota. The CFS period keeps the kernel's default.
   private func cpuQuotaSetting(_ version: CgroupVersion) -> FileSetting {
     FileSetting(version.quotaFile, version.text(ofLimit: quotaMicroseconds))
   }

@@ -18,7 +18,7 @@ public struct ContainerHostProperties: Sendable {
   public struct Device: Sendable {
     public let path: String
     let json: JSONValue
-    /// The rule of the device cgroup that allows access to it.
+    /// The cgroup rule that allows access to the device.
     let rule: JSONValue
 
     public init(

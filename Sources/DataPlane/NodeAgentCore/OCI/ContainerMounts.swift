@@ -68,8 +68,7 @@ struct ContainerMounts {
   ) -> JSONValue {
     [
       "destination": .string("/" + pathComponents(target).map(\.string).joined(separator: "/")),
-      "type": .string(type),
-      "source": .string(source), "options": .strings(options),
+      "type": .string(type), "source": .string(source), "options": .strings(options),
     ]
   }
 }

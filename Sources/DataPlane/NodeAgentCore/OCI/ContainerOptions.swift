@@ -33,7 +33,7 @@ public struct ContainerOptions: Hashable, Sendable {
     replica = index.flatMap { UInt32($0) } ?? 0
   }
 
-  /// Returns the names of the layers that must be kept while the pod exists.
+  /// Returns the names of the writable layers that must be kept while the pod exists.
   public static func layerNames(of pod: JSONValue) -> [String] {
     [ContainerControl.keepFilesAnnotation, ContainerControl.reserveFilesAnnotation].compactMap {
       try? annotatedName($0, in: CoreV1.Pod(value: pod).metadata)
@@ -41,12 +41,11 @@ public struct ContainerOptions: Hashable, Sendable {
   }
 
   private static func annotatedName(_ annotation: String, in metadata: MetaV1.ObjectMeta)
-    throws(PodError)
-    -> String?
+    throws(PodError) -> String?
   {
     guard let name = metadata.annotations[annotation] else { return nil }
-    let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-".utf8
-    guard (1...63).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains) else {
+    let isPlain = name.utf8.allSatisfy { $0.isLowerOrDigit || $0 == UInt8(ascii: "-") }
+    guard isPlain, (1...63).contains(name.utf8.count) else {
       throw .invalid(
         field: "metadata.annotations[\(annotation)]",
         expected: "1 to 63 lowercase letters, digits and hyphens")
@@ -55,7 +54,7 @@ public struct ContainerOptions: Hashable, Sendable {
   }
 }
 
-// MARK: - In a state file
+// MARK: - State file encoding
 
 extension ContainerOptions {
   var json: JSONValue {

@@ -17,7 +17,7 @@ public struct ContainerProcessSettings: Equatable, Sendable {
   /// The groups that the pod adds to those of any user.
   var addedGroups: [UInt32] = []
 
-  /// With one of these, a container could inspect a process that is entering it.
+  /// The capabilities with which a container could inspect a process that joins its namespaces.
   private static let introspectionCapabilities = Capabilities(names: [
     "SYS_ADMIN", "SYS_PTRACE", "PERFMON", "CHECKPOINT_RESTORE",
   ])
@@ -59,16 +59,18 @@ extension ContainerProcessSettings {
   private static let format = "keelson.container-process/1"
 
   public var encoded: Bytes {
-    let value = JSONValue.objectOmittingNils([
-      "format": .string(Self.format), "user": .integer(user.id), "group": .integer(user.group),
-      "groups": groups, "environment": .strings(environment), "folder": .string(directory),
-      "capabilities": .integer(capabilities.rawValue),
-      "noNewPrivileges": .bool(forbidsNewPrivileges),
-      "oomScore": .integer(oomScore), "appArmor": appArmorProfile.map { .string($0) },
-      "seccomp": .bool(hasSeccompFilter), "ownUsers": .bool(hasUserNamespace),
-      "addedGroups": addedGroups.isEmpty ? .none : .some(.array(addedGroups.map { .integer($0) })),
-    ])
-    return Bytes(value.text() + "\n")
+    encodeStateFile(
+      format: Self.format,
+      [
+        "user": .integer(user.id), "group": .integer(user.group), "groups": groups,
+        "environment": .strings(environment), "folder": .string(directory),
+        "capabilities": .integer(capabilities.rawValue),
+        "noNewPrivileges": .bool(forbidsNewPrivileges), "oomScore": .integer(oomScore),
+        "appArmor": appArmorProfile.map { .string($0) }, "seccomp": .bool(hasSeccompFilter),
+        "ownUsers": .bool(hasUserNamespace),
+        "addedGroups": addedGroups.isEmpty
+          ? .none : .some(.array(addedGroups.map { .integer($0) })),
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {

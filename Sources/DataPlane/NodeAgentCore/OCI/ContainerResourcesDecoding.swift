@@ -2,8 +2,7 @@ import JSON
 import Objects
 
 extension ContainerResources {
-  /// Reads the `resources` of a container, or of a pod's spec. Only CPU and
-  /// memory are read here, because only they can be resized.
+  /// Reads CPU and memory, which can be resized, from the `resources` of a container or pod spec.
   init(_ container: PodReader) throws(PodError) {
     let resources = container["resources"]
     let (requested, limitFields) = (resources["requests"], resources["limits"])

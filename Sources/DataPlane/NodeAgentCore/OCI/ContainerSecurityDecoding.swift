@@ -26,8 +26,7 @@ extension ContainerSecurityContext {
       pod.unknownFieldPaths(excluding: Self.podFields)
       + own.unknownFieldPaths(excluding: Self.containerFields)
     guard unknown.isEmpty else { throw .unsupported(fields: unknown) }
-    func effectiveSecurityContext(of name: String) -> PodReader { own[name].isPresent ? own : pod }
-    func effectiveField(_ name: String) -> PodReader { effectiveSecurityContext(of: name)[name] }
+    func effectiveField(_ name: String) -> PodReader { own[name].ifPresent ?? pod[name] }
 
     user = try effectiveField("runAsUser").readUserOrGroupID()
     group = try effectiveField("runAsGroup").readUserOrGroupID()
@@ -35,8 +34,7 @@ extension ContainerSecurityContext {
       if let id = try reader.readUserOrGroupID() { otherGroups.append(id) }
     }
     mergesImageGroups = try pod.hasDefaultValue("supplementalGroupsPolicy", "Merge", over: "Strict")
-    runsAsNonRoot =
-      try effectiveSecurityContext(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
+    runsAsNonRoot = try effectiveField("runAsNonRoot").ifPresent?.bool() ?? false
     forbidsNewPrivileges = try own["allowPrivilegeEscalation"].ifPresent?.bool() == false
     isRootReadOnly = try own["readOnlyRootFilesystem"].ifPresent?.bool() ?? false
     isPrivileged = try own["privileged"].ifPresent?.bool() ?? false
@@ -53,7 +51,7 @@ extension ContainerSecurityContext {
     masksKernelFiles = try own.hasDefaultValue("procMount", "Default", over: "Unmasked")
     seccomp = try effectiveField("seccompProfile").readSecurityProfile()
     appArmor = try effectiveField("appArmorProfile").readSecurityProfile()
-    // These types request an unconfined container, which needs no label.
+    // The types `spc_t` and `unconfined_t` request an unconfined container, which needs no label.
     let seLinux = CoreV1.SELinuxOptions(effectiveField("seLinuxOptions"))
     hasSELinuxOptions = !seLinux.isEmpty && !["spc_t", "unconfined_t"].contains(seLinux.type)
   }

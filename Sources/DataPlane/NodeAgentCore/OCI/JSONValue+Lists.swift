@@ -1,7 +1,13 @@
+import Base
 import JSON
 
-/// Shorthands for building the JSON documents that an OCI runtime reads.
+/// Shorthands for parsing and building JSON documents.
 extension JSONValue {
+  /// `makeError` receives the description of a syntax error.
+  init<Failure>(parsing bytes: Bytes, orThrow makeError: (String) -> Failure) throws(Failure) {
+    do { try self.init(parsing: bytes) } catch { throw makeError("\(error)") }
+  }
+
   static func integer(_ value: some BinaryInteger) -> JSONValue {
     .number(JSONNumber(Int64(clamping: value)))
   }

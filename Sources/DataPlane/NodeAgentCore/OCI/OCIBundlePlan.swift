@@ -19,8 +19,6 @@ public struct OCIBundlePlan: Sendable {
   /// The path of a PID namespace to join; nil if the container uses a new one or the host's.
   public var processNamespace: String?
 
-  private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
   public init(_ spec: ContainerSpec, in sandbox: Sandbox, on host: ContainerHostProperties) {
     guard let container = spec.oci else { preconditionFailure("a host's process has no bundle") }
     self.spec = spec
@@ -69,7 +67,7 @@ public struct OCIBundlePlan: Sendable {
       throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) requires \(missing)")
     }
     let defaults = [
-      EnvironmentVariable("PATH", Self.defaultPath),
+      EnvironmentVariable("PATH", ContainerTemplate.searchPath),
       EnvironmentVariable("HOME", accounts.homeDirectory(of: user)),
     ]
     let missing = defaults.filter { variable in
@@ -77,7 +75,7 @@ public struct OCIBundlePlan: Sendable {
     }
     let directory = spec.workingDirectory ?? "/"
     return ContainerProcessSettings(
-      user: user, environment: (spec.environment + missing).map { "\($0.name)=\($0.value)" },
+      user: user, environment: (spec.environment + missing).map(\.assignment),
       directory: directory.hasPrefix(bytes: "/") ? directory : "/" + directory,
       capabilities: security.capabilities.intersection(host.capabilities),
       forbidsNewPrivileges: security.forbidsNewPrivileges,
@@ -89,8 +87,7 @@ public struct OCIBundlePlan: Sendable {
       hasSeccompFilter: seccomp != nil, hasUserNamespace: sandbox.users != nil, addedGroups: added)
   }
 
-  /// Returns the complete config.json. It sets no host name, which would change the pod's shared
-  /// one.
+  /// Returns config.json. It sets no host name, because the pod's containers share one.
   public func makeConfigJSON(_ process: ContainerProcessSettings, root: String, cgroup: String)
     -> JSONValue
   {
@@ -126,8 +123,7 @@ public struct OCIBundlePlan: Sendable {
     ])
   }
 
-  /// A namespace with a path is joined, one without is created, and an omitted one is shared with
-  /// the host.
+  /// A namespace with a path is joined, one without is created, and an omitted one is the host's.
   private var namespaces: JSONValue {
     let shared = [
       ("user", sandbox.users?.path), ("network", sandbox.network), ("ipc", sandbox.ipc),

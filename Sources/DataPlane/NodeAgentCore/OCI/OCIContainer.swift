@@ -26,8 +26,7 @@ public struct OCIContainer: Hashable, Sendable {
   public var stopSignal = ""
   /// The file in the container that provides its termination message; empty for none.
   public var terminationMessagePath = ""
-  /// Whether the end of the log is the termination message if the container fails and that file is
-  /// empty.
+  /// Whether `terminationMessagePolicy` is `FallbackToLogsOnError`.
   public var fallsBackToLogs = false
   /// The container whose processes an ephemeral container sees; empty for none.
   public var target = ""

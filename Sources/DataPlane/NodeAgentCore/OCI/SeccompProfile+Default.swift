@@ -51,8 +51,7 @@ extension SeccompProfile {
   }
 
   /// The rules that allow every address family except AF_ALG (38) and AF_VSOCK (40). The kernel
-  /// ignores the upper half of the argument, so a range without an upper bound would allow those
-  /// two as well.
+  /// ignores the upper half of the argument, so an unbounded range would allow those two as well.
   private static var socketRules: [JSONValue] {
     let later = (Int64(38)...45).map { family in
       makeRule(["socket"], errno: family == 38 || family == 40 ? 1 : nil, where: ("EQ", family, 0))

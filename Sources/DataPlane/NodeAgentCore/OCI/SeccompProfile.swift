@@ -1,19 +1,15 @@
 public import Base
 import JSON
 
-/// A seccomp profile from a file. The format is that of the OCI runtime specification, with
-/// Docker's and Podman's extension that makes a rule depend on the architecture and on the
-/// container's capabilities.
+/// A seccomp profile in the format of the OCI runtime specification. As in Docker and Podman, a
+/// rule can depend on the architecture and on the container's capabilities.
 public struct SeccompProfile: Sendable {
   var members: JSONObject
 
   /// `path` is used only in error messages.
   public init(_ bytes: Bytes, path: String) throws(HostFailure) {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw HostFailure("the seccomp profile \(path) is not valid JSON: \(error)")
+    let value = try JSONValue(parsing: bytes) {
+      HostFailure("the seccomp profile \(path) is not valid JSON: \($0)")
     }
     // runc would treat a profile without a default action as no profile.
     guard let members = value.object, members["defaultAction"]?.string?.isEmpty == false else {

@@ -28,13 +28,10 @@ public struct CSIDriver: Hashable, Sendable {
       name, socket, info.stringField(1), info.int64Field(2)
     )
     topology = try info.messageField(3).stringMapField(1)
-    var known: Set<Capability> = []
-    for entry in try capabilities.repeatedMessageField(1) {
-      if let capability = Capability(rawValue: try entry.messageField(1).int64Field(1)) {
-        known.insert(capability)
-      }
+    let types = try capabilities.repeatedMessageField(1).map { entry throws(HostFailure) in
+      try entry.messageField(1).int64Field(1)
     }
-    self.capabilities = known
+    self.capabilities = Set(types.compactMap(Capability.init))
     guard NodeStoreKeys.isValidNodeName(name.lowercased()), name.utf8.count <= 63 else {
       throw HostFailure("invalid CSI driver name \"\(name)\"")
     }
@@ -123,9 +120,7 @@ public struct CSIDriver: Hashable, Sendable {
 
   private static func makeNodeCall(
     _ method: String, _ fields: KeyValuePairs<UInt32, PluginMessage.FieldValue>
-  )
-    -> PluginCall
-  {
+  ) -> PluginCall {
     PluginCall(method: "csi.v1.Node/" + method, request: PluginMessage(fields))
   }
 

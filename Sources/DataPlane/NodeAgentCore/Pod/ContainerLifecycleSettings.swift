@@ -1,18 +1,15 @@
 import Objects
 public import Base
 
-/// The container settings that the agent handles instead of the supervisor, such as probes, hooks
-/// and restart rules.
+/// The container settings that the node agent handles itself: probes, hooks and restart rules.
 public struct ContainerLifecycleSettings: Equatable, Sendable {
   /// The image as specified in the pod.
   public var image = ""
   public var isOCIContainer = false
-  /// Whether a client waits for the pod to become ready in order to attach, as with `kubectl run
-  /// -i` without `--restart`. Such a pod never terminates, so the client would wait forever if it
-  /// did not become ready.
+  /// Whether a client waits for readiness in order to attach, as `kubectl run -i` does without
+  /// `--restart`. Such a pod never terminates, so the client waits forever unless it becomes ready.
   public var isAwaitedByClient = false
-  /// Whether it is an init container with `restartPolicy: Always`, which keeps running alongside
-  /// the others.
+  /// Whether this is an init container with `restartPolicy: Always`.
   public var isSidecar = false
   /// Overrides the pod's policy.
   var restartPolicy: Pod.RestartPolicy?

@@ -2,8 +2,7 @@ import Base
 import JSON
 import Objects
 
-/// The parts of a pod that only OCI containers need. It is a class because pods are copied for each
-/// plan.
+/// The parts of a pod that only OCI containers need. It is a class because pods are often copied.
 final class ContainerPodSetup: Sendable {
   let sandbox: SandboxSpec
   let volumes: PodVolumeSet
@@ -85,8 +84,7 @@ final class ContainerPodSetup: Sendable {
     PodFieldResolver(pod: pod, uid: sandbox.pod.uid, decodingContext: decodingContext)
   }
 
-  /// Returns the pod with only the names and images of its containers, which is all that a hollow
-  /// node uses.
+  /// Returns the pod with only what a hollow node uses: the names and images of its containers.
   static func strippedForHollowNode(_ pod: CoreV1.Pod) -> CoreV1.Pod {
     var spec = CoreV1.PodSpec.empty
     for list in containerLists {

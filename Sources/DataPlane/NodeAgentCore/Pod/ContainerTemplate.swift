@@ -20,7 +20,7 @@ struct ContainerTemplate: Sendable {
   private static let userAnnotation = "keelson.dev/image-user"
 
   /// The default PATH of an image, as in Docker and containerd.
-  private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+  static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
   init(_ reader: PodReader, share: InheritedPodResources) throws(PodError) {
     self.reader = reader
@@ -114,8 +114,7 @@ struct ContainerTemplate: Sendable {
     return spec
   }
 
-  /// `command` replaces the image's entrypoint and its arguments; `args` replaces only the
-  /// arguments.
+  /// `command` replaces the image's entrypoint and arguments; `args` replaces only the arguments.
   private func resolveCommandLine(
     image: LocalImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {

@@ -13,7 +13,7 @@ extension ContainerLifecycleSettings {
     do throws(PodError) {
       commands = try reader.probeCommands(containerCount: containerCount)
     } catch {
-      // `ContainerTemplate` reports the error for this container alone.
+      // For an OCI container, `ContainerTemplate` reports the error without affecting the others.
       guard decodingContext.runtime == .containers else { throw error }
     }
     startup = try reader.readProbe("startupProbe", commands)
@@ -30,7 +30,7 @@ extension ContainerLifecycleSettings {
 }
 
 extension PodReader {
-  /// Zero or a missing value selects the default, as in the API server.
+  /// Reads a probe. A number that is zero or missing gets its default, as in the API server.
   fileprivate func readProbe(_ name: String, _ commands: [String: [String]]) throws(PodError)
     -> Probe?
   {
@@ -58,12 +58,7 @@ extension PodReader {
       self[$0]["exec"].isPresent
     }
     if names.isEmpty { return [:] }
-    var variables: [EnvironmentVariable] = []
-    for variable in try self["env"].list() {
-      variables.append(
-        EnvironmentVariable(
-          try variable["name"].requiredText(), try variable["value"].optionalText() ?? ""))
-    }
+    let variables = try self["env"].readNameValuePairs()
     var expansion = VariableExpansion(variables, containerCount: containerCount)
     var commands: [String: [String]] = [:]
     for name in names {
@@ -74,8 +69,7 @@ extension PodReader {
     return commands
   }
 
-  /// Reads the handler in a member, or returns nil if the member is missing. `container` resolves
-  /// named ports.
+  /// Reads the handler in the field `name`; nil if it is absent. `container` resolves named ports.
   fileprivate func readHandlerAction(
     _ name: String, of container: PodReader
   ) throws(PodError) -> ContainerAction? {
@@ -111,11 +105,7 @@ extension PodReader {
     get.host = try self["host"].optionalText() ?? ""
     let path = Self.percentEncodedPath(try self["path"].optionalText() ?? "")
     get.path = path.hasPrefix(bytes: "/") ? path : "/" + path
-    for header in try self["httpHeaders"].list() {
-      get.headers.append(
-        EnvironmentVariable(
-          try header["name"].requiredText(), try header["value"].optionalText() ?? ""))
-    }
+    get.headers = try self["httpHeaders"].readNameValuePairs()
     return get
   }
 

@@ -1,6 +1,5 @@
 import Base
 
-/// An environment variable.
 public struct EnvironmentVariable: Hashable, Sendable {
   public var name: String
   public var value: String
@@ -15,6 +14,9 @@ public struct EnvironmentVariable: Hashable, Sendable {
     guard let (name, value) = assignment.split(atFirst: "=") else { return nil }
     self.init(String(name), String(value))
   }
+
+  /// The variable as `NAME=value`.
+  public var assignment: String { "\(name)=\(value)" }
 }
 
 extension [EnvironmentVariable] {

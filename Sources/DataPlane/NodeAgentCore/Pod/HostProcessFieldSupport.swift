@@ -11,8 +11,7 @@ enum HostProcessFieldSupport {
     "enableServiceLinks", "ephemeralContainers", "imagePullSecrets", "initContainers", "nodeName",
     "nodeSelector", "os", "overhead", "preemptionPolicy", "priority", "priorityClassName",
     "readinessGates", "restartPolicy", "runtimeClassName", "schedulerName", "schedulingGates",
-    "serviceAccount",
-    "serviceAccountName", "terminationGracePeriodSeconds", "tolerations",
+    "serviceAccount", "serviceAccountName", "terminationGracePeriodSeconds", "tolerations",
     "topologySpreadConstraints",
     // All processes of a host share these namespaces anyway.
     "hostIPC", "hostNetwork", "hostPID", "shareProcessNamespace",
@@ -26,14 +25,12 @@ enum HostProcessFieldSupport {
     "terminationMessagePath", "terminationMessagePolicy", "workingDir",
   ]
 
-  /// The values of each string field that host processes support, because they describe how a host
-  /// process behaves anyway.
+  /// The values of string fields that describe how a host process behaves anyway.
   private static let defaultValues: [String: Set<String>] = [
     "dnsPolicy": ["ClusterFirst", "ClusterFirstWithHostNet", "Default"], "procMount": ["Default"],
   ]
 
-  /// The values of the boolean fields that are true by default, or that are true for every host
-  /// process.
+  /// The boolean fields that are true by default, or for every host process.
   private static let defaultFlags: [String: Bool] = [
     "hostUsers": true, "allowPrivilegeEscalation": true,
   ]

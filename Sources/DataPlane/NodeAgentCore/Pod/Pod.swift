@@ -5,14 +5,10 @@ public import Base
 public struct Pod: Equatable, Sendable {
   public var name: String
   public var namespace: String
-  /// The pod's unique ID, which is also the name of its directory on the node and of its key in the
-  /// store.
+  /// The pod's UID, which also names its directory on the node and its key in the store.
   public var uid: String
-  /// If there is a `setup`, these specs contain only names, and its templates provide the rest for
-  /// each attempt.
+  /// For OCI containers, these specs contain only names, and `setup.templates` provides the rest.
   public var containers: [ContainerSpec]
-  /// These run first, one at a time. Sidecars among them keep running alongside the other
-  /// containers.
   public var initContainers: [ContainerSpec] = []
   /// Added to a running pod for debugging. Each runs once and does not affect the pod's phase.
   public var ephemeralContainers: [ContainerSpec] = []
@@ -30,16 +26,14 @@ public struct Pod: Equatable, Sendable {
   public var activeDeadlineSeconds: Int?
   /// The value of `ContainerControl.stopAnnotation`. No container runs while it is set.
   var stopGraceSeconds: Int?
-  /// The time from SIGTERM to SIGKILL. Kubernetes' default is 30.
+  /// The time from SIGTERM to SIGKILL.
   public var gracePeriodSeconds: Int
-  /// Whether `metadata.deletionTimestamp` is set, so that the pod must be stopped and its
-  /// termination reported.
+  /// Whether `metadata.deletionTimestamp` is set.
   public var isDeleted: Bool
   /// How long a deleted pod keeps running because proxies may still send it new connections. The
   /// control plane may end this period early.
   public var drainSeconds = 0
-  /// Whether the control plane has confirmed that no proxy selects this pod, which its node is
-  /// terminating.
+  /// Whether the node is terminating the pod, and the control plane knows that no proxy selects it.
   public var isDrained = false
 
   /// Kubernetes' default for `terminationGracePeriodSeconds`.

@@ -58,12 +58,7 @@ extension Pod {
     decoding bytes: Bytes, uid: String,
     for decodingContext: PodDecodingContext = PodDecodingContext()
   ) throws(PodError) {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+    let value = try JSONValue(parsing: bytes, orThrow: PodError.notJSON)
     try self.init(value, uid: uid, for: decodingContext)
   }
 
@@ -107,9 +102,7 @@ extension Pod {
     stopGraceSeconds = stop.flatMap { UInt32($0) }.map { Int($0) }
     activeDeadlineSeconds = try decodingContext.decodeOrSkip(
       isStarted: decodingContext.isAdopted, otherwise: nil
-    ) {
-      () throws(PodError) in try spec["activeDeadlineSeconds"].readSeconds()
-    }
+    ) { () throws(PodError) in try spec["activeDeadlineSeconds"].readSeconds() }
     if decodingContext.runtime == .containers {
       setup = try ContainerPodSetup(
         decodingContext.isHollow ? ContainerPodSetup.strippedForHollowNode(pod) : pod,
@@ -123,27 +116,17 @@ extension Pod {
     if !unsupported.isEmpty { throw .unsupported(fields: unsupported) }
   }
 
-  private static func oomQoSClassOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources
-    .QoSClass?
+  private static func oomQoSClassOverride(_ spec: PodReader, runtime: RuntimeClass)
+    -> PodResources.QoSClass?
   {
     if CoreV1.PodSpec(spec).priorityClassName == "system-node-critical" { return .guaranteed }
-    guard runtime == .process,
-      case .success(let resources) = Result(catching: { try PodResources(spec) })
-    else { return nil }
+    guard runtime == .process, let resources = try? PodResources(spec) else { return nil }
     return resources.qosClass == .bestEffort ? nil : resources.qosClass
   }
 
   /// A pod UID must be safe as a directory name.
   public static func isValidUID(_ text: String) -> Bool {
-    let isPlain = text.utf8.allSatisfy { byte in
-      switch byte {
-      case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-        UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."),
-        UInt8(ascii: "_"):
-        true
-      default: false
-      }
-    }
+    let isPlain = text.utf8.allSatisfy { $0.isLetterOrDigit || "-._".utf8.contains($0) }
     return isPlain && !text.isEmpty && text.utf8.count <= 128 && !text.hasPrefix(bytes: ".")
   }
 }
@@ -180,10 +163,6 @@ private struct ContainerListDecoder {
   let resolver: PodFieldResolver
   private(set) var traits: [String: ContainerLifecycleSettings] = [:]
 
-  init(resolver: PodFieldResolver) {
-    self.resolver = resolver
-  }
-
   mutating func decode(
     _ readers: [PodReader], areInitContainers: Bool
   ) throws(PodError) -> [ContainerSpec] {
@@ -198,8 +177,7 @@ private struct ContainerListDecoder {
       let isStarted = resolver.decodingContext.startedEnvironments[spec.name] != nil
       var containerTraits = try resolver.decodingContext.decodeOrSkip(
         isStarted: isStarted, otherwise: fallback
-      ) {
-        () throws(PodError) in
+      ) { () throws(PodError) in
         try ContainerLifecycleSettings(
           reader, for: resolver.decodingContext, containerCount: resolver.containerCount)
       }
@@ -269,10 +247,7 @@ extension ContainerSpec {
   }
 
   private static func isDNSLabel(_ text: String) -> Bool {
-    let isPlain = text.utf8.allSatisfy { byte in
-      (byte >= UInt8(ascii: "a") && byte <= UInt8(ascii: "z"))
-        || (byte >= UInt8(ascii: "0") && byte <= UInt8(ascii: "9")) || byte == UInt8(ascii: "-")
-    }
+    let isPlain = text.utf8.allSatisfy { $0.isLowerOrDigit || $0 == UInt8(ascii: "-") }
     return isPlain && !text.isEmpty && text.utf8.count <= 63 && !text.hasPrefix("-")
       && !text.hasSuffix("-")
   }

@@ -3,8 +3,7 @@ import JSON
 import Objects
 
 /// Resolves the environment variables of a pod's containers, including references to pod fields,
-/// node information, ConfigMaps and Secrets (core/v1 EnvVarSource; the kubelet's
-/// makeEnvironmentVariables).
+/// the node, ConfigMaps and Secrets (core/v1 EnvVarSource; the kubelet's makeEnvironmentVariables).
 struct PodFieldResolver {
   let pod: CoreV1.Pod
   let uid: String
@@ -15,8 +14,7 @@ struct PodFieldResolver {
   /// Returns `base` followed by the container's variables, which may refer to it and override it. A
   /// host process keeps the variables of its first start, even if their sources change.
   func resolveEnvironment(of container: PodReader, over base: [EnvironmentVariable] = [])
-    throws(PodError)
-    -> VariableExpansion
+    throws(PodError) -> VariableExpansion
   {
     let declared = CoreV1.Container(container)
     if let original = decodingContext.startedEnvironments[declared.name],
@@ -82,8 +80,8 @@ struct PodFieldResolver {
 
   /// Returns an object's data. Returns nil if the object is optional and missing, has not been read
   /// yet, or the node is hollow.
-  private func referencedData(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String:
-    Bytes]?
+  private func referencedData(_ reader: PodReader, of kind: Kind) throws(PodError)
+    -> [String: Bytes]?
   {
     guard let sources = decodingContext.sources, !decodingContext.isHollow else { return nil }
     let name = try reader["name"].requiredText()
@@ -148,8 +146,7 @@ struct PodFieldResolver {
 
   // MARK: - Fields
 
-  /// Returns a downward API field (the kubelet's podFieldSelectorRuntimeValue), or nil for an
-  /// unsupported path.
+  /// Returns a downward API field (the kubelet's podFieldSelectorRuntimeValue); nil if unsupported.
   func downwardAPIValue(_ path: String) -> String? {
     let metadata = pod.metadata
     switch path {

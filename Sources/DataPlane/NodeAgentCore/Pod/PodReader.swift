@@ -3,7 +3,7 @@ import Objects
 
 /// A reader that validates a part of a pod. Null counts as absent, as in Kubernetes.
 ///
-/// Static pods do not pass the API server's validation, so a field can have the wrong type. A view
+/// Static pods bypass the API server's validation, so a field can have the wrong type. `CoreV1.Pod`
 /// reads such a field as empty, whereas a reader throws an error with the field's path.
 typealias PodReader = JSONReader<PodError>
 
@@ -36,6 +36,13 @@ extension PodReader {
         throw elements[index].expectationError("a string")
       }
       return text
+    }
+  }
+
+  /// Reads a list of objects with a `name` and an optional `value`.
+  func readNameValuePairs() throws(PodError) -> [EnvironmentVariable] {
+    try list().map { pair throws(PodError) in
+      EnvironmentVariable(try pair["name"].requiredText(), try pair["value"].optionalText() ?? "")
     }
   }
 

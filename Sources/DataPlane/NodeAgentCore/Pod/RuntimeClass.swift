@@ -8,15 +8,12 @@ public enum RuntimeClass: String, Sendable {
   /// Host commands, without isolation.
   case process
 
-  /// The class that a pod selects with a RuntimeClass or with the image `none`; nil for the node's
-  /// default.
+  /// The class that a pod selects with a RuntimeClass or the image `none`; nil for the default.
   static func chosen(by pod: CoreV1.Pod) -> RuntimeClass? {
     switch handler(of: pod) {
-    case "process": return .process
-    case "":
-      let images = pod.spec.containers.map(\.image)
-      return images.contains(where: isHostImage) ? .process : nil
-    default: return .containers
+    case "process": .process
+    case "": pod.spec.containers.map(\.image).contains(where: isHostImage) ? .process : nil
+    default: .containers
     }
   }
 

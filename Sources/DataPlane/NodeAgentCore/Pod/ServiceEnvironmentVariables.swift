@@ -24,9 +24,9 @@ enum ServiceEnvironmentVariables {
     }
   }
 
-  private static func variableSuffixesAndValues(_ address: String, _ ports: [Port]) -> [(
-    String, String
-  )] {
+  private static func variableSuffixesAndValues(_ address: String, _ ports: [Port])
+    -> [(String, String)]
+  {
     guard let first = ports.first else { return [] }
     let host = address.contains(":") ? "[\(address)]" : address
     func url(_ port: Port) -> String { "\(port.transport)://\(host):\(port.number)" }

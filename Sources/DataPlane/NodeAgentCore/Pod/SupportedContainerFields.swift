@@ -1,19 +1,16 @@
 import JSON
 
-/// The pod fields that the container runtime supports. Any other field is rejected by name,
-/// including those that later versions of Kubernetes add. Each decoder does the same for its nested
-/// fields.
+/// The pod fields that the container runtime supports. Any other field is rejected by name, even
+/// one that a later version of Kubernetes adds. Each decoder does the same for its nested fields.
 enum SupportedContainerFields {
   private static let podFields = HostProcessFieldSupport.podFields.union([
     "dnsConfig", "dnsPolicy", "hostAliases", "hostUsers", "hostnameOverride", "resourceClaims",
-    "resources", "securityContext",
-    "setHostnameAsFQDN", "volumes",
+    "resources", "securityContext", "setHostnameAsFQDN", "volumes",
   ])
 
   private static let containerFields = HostProcessFieldSupport.containerFields.union([
     "lifecycle", "restartPolicyRules", "securityContext", "stdin", "stdinOnce",
-    "targetContainerName", "tty",
-    "volumeDevices", "volumeMounts",
+    "targetContainerName", "tty", "volumeDevices", "volumeMounts",
   ])
 
   static func checkSupported(pod spec: PodReader) throws(PodError) {

@@ -10,12 +10,10 @@ struct VariableExpansion {
 
   /// The longest argument or `NAME=value` that execve(2) accepts.
   static let stringBytesMax = (128 << 10) - 1
-  /// The size limit for all arguments and variables of a container: ARG_MAX with the default stack
-  /// size.
+  /// The limit for all arguments and variables of a container: ARG_MAX with the default stack size.
   private static let containerBytesMax = 2 << 20
   private static let podBytesMax = 16 << 20
-  /// The bytes that the kernel adds to the size of each string, for a pointer and a terminating
-  /// zero.
+  /// The bytes that the kernel adds to the size of each string: a pointer and a terminating zero.
   private static let overheadBytes = 9
 
   init(containerCount: Int = 1) {
@@ -52,18 +50,15 @@ struct VariableExpansion {
   }
 
   mutating func expand(all arguments: [String], field: String) throws(PodError) -> [String] {
-    var expanded: [String] = []
-    for argument in arguments {
+    try arguments.map { argument throws(PodError) in
       let text = try expand(argument, field: field)
       try countAgainstLimit(bytes: text.utf8.count, field: field)
-      expanded.append(text)
+      return text
     }
-    return expanded
   }
 
   /// Expands references as defined for core/v1 Container.command: an unknown reference stays
-  /// unchanged, and `$$` is one `$`. `onEmpty` receives each name that is unknown or has an empty
-  /// value.
+  /// unchanged, and `$$` is one `$`. `onEmpty` receives the name of each unknown or empty variable.
   func expand(
     _ text: String, field: String, onEmpty: (String) -> Void = { _ in }
   ) throws(PodError) -> String {

@@ -42,10 +42,7 @@ public struct NodeAccessReview: Equatable, Sendable {
 
   /// Throws if the response does not contain a decision.
   public func parseResult(status code: Int, body: Bytes) throws(HostFailure) -> Result {
-    let response: JSONValue
-    do {
-      response = try JSONValue(parsing: body)
-    } catch {
+    guard let response = try? JSONValue(parsing: body) else {
       throw HostFailure("the API server returned status \(code) with invalid JSON")
     }
     guard (200...299).contains(code), let status = response["status"]?.object else {

@@ -16,8 +16,7 @@ public struct NodePermission: Hashable, Sendable {
     case "pods", "runningpods": subresources = ["pods", "proxy"]
     case "healthz": subresources = ["healthz", "proxy"]
     case "configz": subresources = ["configz", "proxy"]
-    // A WebSocket handshake is a GET request, and read access must not allow commands or
-    // connections in pods.
+    // A WebSocket handshake is a GET request, but read access must not allow these operations.
     case "exec", "attach", "portForward", "network": verb = "create"
     default: break
     }

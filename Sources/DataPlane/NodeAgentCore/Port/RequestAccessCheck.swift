@@ -47,7 +47,7 @@ public struct RequestAccessCheck: Sendable {
   /// Starts the check of a client with a verified certificate, from its CN and organizations.
   public init(user: String, groups: [String], node: String, permissions: [NodePermission]) {
     (self.node, self.permissions) = (node, permissions)
-    let all = JSONValue.array((groups + ["system:authenticated"]).map(JSONValue.string))
+    let all = JSONValue.strings(groups + ["system:authenticated"])
     state = .authorizing(user: ["username": .string(user), "groups": all], index: 0)
   }
 

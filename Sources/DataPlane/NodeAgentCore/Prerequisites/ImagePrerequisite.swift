@@ -20,8 +20,7 @@ struct ImagePrerequisite: Sendable {
   private var progressReportedAt: Instant?
 
   private static let progressInterval = Duration.seconds(5)
-  /// How long `ErrImagePull` is shown before `ImagePullBackOff`. It is long enough for the status
-  /// to be reported in between.
+  /// How long `ErrImagePull` precedes `ImagePullBackOff`: long enough for a status report.
   private static let errorDisplayTime = Duration.seconds(2)
 
   init(container: String, attempt: Int, name: String) {

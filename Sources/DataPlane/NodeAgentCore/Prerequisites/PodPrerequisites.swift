@@ -65,7 +65,7 @@ struct PodPrerequisites: Sendable {
     host.advanceTeardown(&context)
   }
 
-  /// `sources` is nil until they are read.
+  /// `sources` is nil until the pod's ConfigMaps and Secrets have been read.
   mutating func advanceSetup(
     _ setup: ContainerPodSetup, sources: ConfigSourceContents?, desiredState: DesiredPodState?,
     decodingContext: PodDecodingContext, _ context: inout PrerequisiteContext
@@ -91,8 +91,7 @@ struct PodPrerequisites: Sendable {
         context.events.append(.warning("FailedMount", error.message))
       }
     }
-    let files: VolumeContents? = if case .success(let files)? = contents { files } else { nil }
-    host.advanceSetup(setup, contents: files, &context)
+    host.advanceSetup(setup, contents: try? contents?.get(), &context)
   }
 
   /// Returns the tokens that can be written. A refresh never replaces a token with an empty one.

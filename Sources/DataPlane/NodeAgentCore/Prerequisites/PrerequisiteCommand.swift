@@ -3,7 +3,7 @@ public import ImageStoreCore
 /// A request to provide or remove something that a pod's containers need. Each command gets exactly
 /// one result, and may be repeated after a crash at any point.
 public indirect enum PrerequisiteCommand: Hashable, Sendable {
-  /// A pod has at most one of these in progress.
+  /// A pod has at most one host operation in progress.
   case host(HostOperation)
   case image(container: String, ImageRequest)
   case token(PodTokenRequest)

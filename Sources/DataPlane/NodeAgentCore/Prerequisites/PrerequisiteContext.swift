@@ -18,8 +18,7 @@ struct PrerequisiteContext {
     self.backoff = backoff
   }
 
-  /// Returns whether `time` is nil or has been reached. Otherwise it schedules a wake-up for that
-  /// time.
+  /// Returns whether `time` is nil or has been reached. If not, schedules a wake-up for that time.
   mutating func hasReached(_ time: Instant?) -> Bool {
     guard let time, time > now else { return true }
     wakeTime = min(wakeTime ?? time, time)

@@ -1,7 +1,6 @@
 import Base
 
-/// One automatically renewed token of a pod. It is only in memory, so a restarted agent requests it
-/// again.
+/// One automatically renewed token of a pod. It is not saved, so each new agent requests it again.
 struct TokenPrerequisite: Sendable {
   /// The newest token. It is kept while a renewal fails.
   private(set) var text: String?
@@ -10,8 +9,7 @@ struct TokenPrerequisite: Sendable {
   private var renewAt: Instant?
 
   private static let ageMillisecondsMax: Int64 = 24 * 3_600_000
-  /// The minimum age of a token before its renewal. It prevents a wrong clock from causing
-  /// continuous requests.
+  /// The minimum age of a token at renewal, so that a wrong clock cannot cause continuous requests.
   private static let ageMillisecondsMin: Int64 = 10_000
 
   mutating func requestTokenIfDue(_ request: PodTokenRequest, _ context: inout PrerequisiteContext)

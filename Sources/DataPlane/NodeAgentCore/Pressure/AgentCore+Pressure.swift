@@ -80,8 +80,8 @@ extension AgentCore {
     queueNodeReport(&context)
   }
 
-  /// Whether to wait for a terminating pod, which may free enough. A hard threshold does not wait
-  /// for a pod with a longer grace period.
+  /// Whether to wait for a terminating pod, which may relieve the pressure. A hard threshold does
+  /// not wait for a pod with a longer grace period.
   private func isAwaitingEviction(_ threshold: MetEvictionThreshold, now: Instant) -> Bool {
     pods.values.contains { $0.isTerminatingSoon(now: now) && !$0.isEvictable(for: threshold) }
   }

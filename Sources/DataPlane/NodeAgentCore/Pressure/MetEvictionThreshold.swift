@@ -15,9 +15,8 @@ struct MetEvictionThreshold: Equatable, Sendable {
     let usage: PodResourceUsage
   }
 
-  /// Returns the pod to evict. Pods that exceed their requests come first, then those with the
-  /// lowest priority, and then those that exceed their requests the most. Critical pods are never
-  /// evicted.
+  /// Returns the pod to evict, which is never a critical one. Pods that exceed their requests come
+  /// first, then those with the lowest priority, then those that exceed their requests the most.
   func selectPodToEvict(among candidates: [EvictionCandidate]) -> EvictionCandidate? {
     func sortKey(_ pod: EvictionCandidate) -> (Int, Int64, Int64, String) {
       let request = signal.requestedAmount(in: pod.requests).map { max(0, $0) }

@@ -11,7 +11,7 @@ import Base
 /// crashes immediately is briefly ready each time. Here it is ready once its program has run for
 /// `stableAfter` and is sleeping, or after one second if it never sleeps. A completely idle
 /// container is ready without that delay. A container that exited soon after its last start must
-/// first outlast that run. Kubernetes' rule applies only to `kubectl run -i`.
+/// first run for longer than it did then. Kubernetes' rule applies only to `kubectl run -i`.
 struct ContainerHealth: Equatable, Sendable {
   let attempt: Int
   let process: ProcessIdentity
@@ -35,7 +35,7 @@ struct ContainerHealth: Equatable, Sendable {
   /// A program that never sleeps counts as stable after this time.
   private static let busyStableAfter = Duration.seconds(1)
   private static let inspectionInterval = Duration.milliseconds(20)
-  /// A run shorter than this counts as an early exit.
+  /// A container that ran for less than this time has exited early.
   private static let shortRun = Duration.seconds(5)
 
   private enum Stage: Equatable, Sendable {
@@ -102,14 +102,12 @@ struct ContainerHealth: Equatable, Sendable {
     readiness?.markAdopted()
   }
 
-  /// Whether the container was started by a previous agent, and its startup or readiness probe has
-  /// no result yet.
+  /// Whether a previous agent started the container, and its startup or readiness is still unknown.
   var hasUnknownProbeResult: Bool {
     isAdopted && [startup, readiness].contains { $0.map { $0.result == nil } ?? false }
   }
 
-  /// Restores the previous agent's results. They apply until the probes reach their failure
-  /// thresholds.
+  /// Restores the previous agent's results, which apply until a failure threshold is reached.
   mutating func restoreProbeResults(isStarted: Bool, isReady: Bool) {
     guard isAdopted else { return }
     if isStarted { startup?.assumeSuccess() }
@@ -158,13 +156,11 @@ struct ContainerHealth: Equatable, Sendable {
 
   // MARK: - Scheduling checks
 
-  var nextDue: Instant? {
-    schedule.compactMap(\.due).min()
-  }
+  var nextDue: Instant? { schedule.compactMap(\.due).min() }
 
   /// Returns the checks that are due, and marks them as started. Each must get exactly one result.
   mutating func startDueChecks(now: Instant) -> [Check] {
-    let due = schedule.filter { $0.due.map { $0 <= now } ?? false }.map(\.question)
+    let due = schedule.filter { $0.due.map { $0 <= now } ?? false }.map(\.check)
     for check in due {
       switch check {
       case .inspect: nextInspection = nil
@@ -178,7 +174,7 @@ struct ContainerHealth: Equatable, Sendable {
     return due
   }
 
-  private var schedule: [(question: Check, due: Instant?)] {
+  private var schedule: [(check: Check, due: Instant?)] {
     var schedule: [(Check, Instant?)] = [(.inspect, nextInspection)]
     switch stage {
     case .unknown, .paused, .exited: return schedule

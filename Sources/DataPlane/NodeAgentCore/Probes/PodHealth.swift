@@ -63,8 +63,7 @@ struct PodHealth: Sendable {
     return health
   }
 
-  /// Returns the kubelet's event for a container that is being stopped, or nil if it is not
-  /// running.
+  /// Returns the kubelet's event for a container that is being stopped; nil if it is not running.
   func event(onStopOf name: String) -> EventMessage? {
     guard let health = containers[name] else { return nil }
     let text = health.failedProbe.map {
@@ -75,8 +74,7 @@ struct PodHealth: Sendable {
 
   // MARK: - Scheduling calls
 
-  /// Whether a running container has neither become stable nor exited yet, so that its state is
-  /// about to change.
+  /// Whether a running container has neither become stable nor exited, so its state will change.
   var isSettling: Bool { containers.values.contains(where: \.isSettling) }
 
   var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }

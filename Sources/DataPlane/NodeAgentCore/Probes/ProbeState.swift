@@ -18,8 +18,7 @@ struct ProbeState: Equatable, Sendable {
   /// The period for a probe that has not succeeded yet, so that a fast start is detected quickly.
   private static let initialRetryPeriod = Duration.seconds(1)
 
-  /// `waitsOnePeriod` delays the first probe by a full period, because its failure might stop the
-  /// container.
+  /// `waitsOnePeriod` delays the first probe by a period, as its failure might stop the container.
   init(_ probe: Probe, startedAt: Instant, waitsOnePeriod: Bool = false) {
     self.probe = probe
     let minimumDelay = waitsOnePeriod ? probe.periodSeconds : 0

@@ -6,11 +6,8 @@ extension ResolverConfiguration {
     self.init()
     servers = try reader["nameservers"].textList()
     searches = try reader["searches"].textList()
-    options = try reader["options"].list().map { option throws(PodError) in
-      let (name, value) = (
-        try option["name"].requiredText(), try option["value"].optionalText() ?? ""
-      )
-      return value.isEmpty ? name : "\(name):\(value)"
+    options = try reader["options"].readNameValuePairs().map {
+      $0.value.isEmpty ? $0.name : "\($0.name):\($0.value)"
     }
   }
 }

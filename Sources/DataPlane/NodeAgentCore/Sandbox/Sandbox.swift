@@ -2,15 +2,13 @@
 public struct Sandbox: Hashable, Sendable {
   /// Changes each time that the sandbox is recreated, such as after a reboot.
   public var id: String
-  /// The files on which the namespaces are mounted; nil for a namespace that is shared with the
-  /// host.
+  /// The files on which the namespaces are mounted; nil if the pod uses the host's namespace.
   public var network: String?
   public var ipc: String?
   public var uts: String?
   public var users: UserNamespace?
   public var processes = ProcessVisibility.separate
-  /// The mounts for every container, unless it has a volume at that path: /etc/hosts, /dev/shm and
-  /// so on.
+  /// The mounts such as /etc/hosts and /dev/shm, for every container without a volume at that path.
   public var mounts: [BindMount] = []
 
   public enum ProcessVisibility: String, Sendable {

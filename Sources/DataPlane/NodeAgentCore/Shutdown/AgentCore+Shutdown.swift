@@ -15,7 +15,7 @@ extension AgentCore {
     var progress: NodeShutdownRequest.Progress?
   }
 
-  /// Terminating pods still stop if the request is canceled.
+  /// A nil request cancels the shutdown, but pods that are already terminating still stop.
   mutating func handleShutdownRequest(_ request: NodeShutdownRequest?, _ context: inout StepContext)
   {
     guard request != shutdown?.request else { return }

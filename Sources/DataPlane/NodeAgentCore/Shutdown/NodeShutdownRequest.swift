@@ -12,8 +12,7 @@ public struct NodeShutdownRequest: Hashable, Sendable {
   /// Whether the pods' containers start again after the shutdown, as for `keelson down`. Otherwise
   /// the pods fail, as with the kubelet.
   public var preservesPods = false
-  /// Whether the pods are first removed from their Services. That is useless if no other node keeps
-  /// running.
+  /// Whether the pods first leave their Services, which is useless if no other node keeps running.
   public var drains = true
 
   public enum Progress: String, Sendable {
@@ -65,13 +64,13 @@ public struct NodeShutdownRequest: Hashable, Sendable {
   private static let preservingFormat = "keelson.node-stop/1"
 
   public var encoded: Bytes {
-    let value: JSONValue = [
-      "format": .string(preservesPods ? Self.preservingFormat : Self.format), "id": .string(id),
-      "boot": .string(boot), "drains": .bool(drains),
-      "graceSeconds": .number(JSONNumber(Int64(graceSeconds))),
-      "criticalGraceSeconds": .number(JSONNumber(Int64(criticalGraceSeconds))),
-    ]
-    return Bytes(value.text() + "\n")
+    encodeStateFile(
+      format: preservesPods ? Self.preservingFormat : Self.format,
+      [
+        "id": .string(id), "boot": .string(boot), "drains": .bool(drains),
+        "graceSeconds": .integer(graceSeconds),
+        "criticalGraceSeconds": .integer(criticalGraceSeconds),
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {

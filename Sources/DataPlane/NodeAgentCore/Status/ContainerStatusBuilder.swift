@@ -4,7 +4,7 @@ import Objects
 
 /// Builds container statuses from the desired and observed states.
 struct ContainerStatusBuilder {
-  let view: PodPlanner.PlanInput
+  let input: PodPlanner.PlanInput
   /// The state that a container has before its first start.
   var waiting: PodStatus.State
   var backoff = RestartBackoff()
@@ -13,16 +13,11 @@ struct ContainerStatusBuilder {
   /// Whether the pod has completed, so that its sidecars do not restart.
   var isPodFinished = false
 
-  init(view: PodPlanner.PlanInput, waiting: PodStatus.State) {
-    self.view = view
-    self.waiting = waiting
-  }
-
   func status(of name: String, in pod: Pod, isInitContainer: Bool) -> PodStatus.ContainerStatus {
-    let desired = view.desiredState?[name]
+    let desired = input.desiredState?[name]
     var restarts = false
     var waiting = waiting
-    if case .exited(let exit)? = view.observedState?[name]?.state, !isTerminating, !isPodFinished {
+    if case .exited(let exit)? = input.observedState?[name]?.state, !isTerminating, !isPodFinished {
       let rules = pod.restartRules(of: name)
       // The desired state is missing if its file was corrupted. The restart rules then decide,
       // because a terminal phase that was reported by mistake could not be reverted.
@@ -34,7 +29,7 @@ struct ContainerStatusBuilder {
           reason: "CrashLoopBackOff", message: Self.backoffMessage(delay, of: name, in: pod))
       }
     }
-    if let reason = view.containerWaitingReasons[name] {
+    if let reason = input.containerWaitingReasons[name] {
       waiting = .waiting(reason: reason.reason, message: reason.message)
     }
     if pod.stopGraceSeconds != nil {
@@ -42,7 +37,8 @@ struct ContainerStatusBuilder {
         reason: "Stopped", message: "the pod has the annotation \(ContainerControl.stopAnnotation)")
     }
     var status = status(of: name, restarts: restarts, waiting: waiting)
-    if isTerminating, view.observedState?[name] == nil, desired == nil || isStopProcessed(desired) {
+    if isTerminating, input.observedState?[name] == nil, desired == nil || isStopProcessed(desired)
+    {
       status.state = .neverStarted
     }
     status.image = pod.traits[name]?.image ?? ""
@@ -58,7 +54,7 @@ struct ContainerStatusBuilder {
         status.imagePaths = ["/"] + oci.image.volumes.filter { $0 != "/" }
       }
       status.allocated = oci.resources.requests
-      status.resources = view.observedState?[name]?.resources
+      status.resources = input.observedState?[name]?.resources
     }
     // A completed init container is ready (the kubelet's convertToAPIContainerStatuses).
     if isInitContainer, !pod.isSidecar(name), case .terminated(let exit) = status.state {
@@ -85,7 +81,7 @@ struct ContainerStatusBuilder {
   private func status(
     of name: String, restarts: Bool, waiting: PodStatus.State
   ) -> PodStatus.ContainerStatus {
-    let (desired, observed) = (view.desiredState?[name], view.observedState?[name])
+    let (desired, observed) = (input.desiredState?[name], input.observedState?[name])
     var last = observed?.previous
     let state: PodStatus.State
     switch observed?.state {
@@ -98,15 +94,14 @@ struct ContainerStatusBuilder {
       last = exit
       state = waiting
     case nil:
-      let isStopped = desired?.stop != nil
-      state = isStopped ? .waiting(reason: "Stopped", message: "") : waiting
+      state = desired?.stop == nil ? waiting : .waiting(reason: "Stopped", message: "")
     }
     let attempt = observed?.attempt ?? 0
     var status = PodStatus.ContainerStatus(
       name: name, state: state, lastExit: last, restartCount: max(0, attempt - 1),
       containerID: observed?.containerID ?? "")
-    status.isStarted = status.isRunning && view.health.started.contains(name)
-    status.isReady = status.isRunning && view.health.ready.contains(name)
+    status.isStarted = status.isRunning && input.health.started.contains(name)
+    status.isReady = status.isRunning && input.health.ready.contains(name)
     return status
   }
 
@@ -118,10 +113,9 @@ struct ContainerStatusBuilder {
       + "pod=\(pod.name)_\(pod.namespace)(\(pod.uid))"
   }
 
-  /// Whether the supervisor has processed the stop request, so that the attempt will not start
-  /// anymore.
+  /// Whether the supervisor has processed the stop request, so that the attempt will never start.
   private func isStopProcessed(_ desired: DesiredContainerState?) -> Bool {
-    guard let stop = desired?.stop, let observed = view.observedState else { return false }
+    guard let stop = desired?.stop, let observed = input.observedState else { return false }
     return observed.generation >= stop.generation
   }
 }

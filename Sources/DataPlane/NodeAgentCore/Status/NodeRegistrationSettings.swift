@@ -1,8 +1,7 @@
 public import Base
 public import Objects
 
-/// The administrator's settings for a Node object. The labels and taints apply only when it is
-/// created.
+/// The administrator's settings for a Node object. Labels and taints apply only at its creation.
 public struct NodeRegistrationSettings: Hashable, Sendable {
   public var labels: [String: String] = [:]
   public var taints: [Taint] = []

@@ -151,7 +151,7 @@ public struct NodeReport: Hashable, Sendable {
     (status.addresses, status.conditions) = (addresses, conditions)
     if let port { status.daemonEndpoints.kubeletEndpoint.Port = Int64(port) }
     status.nodeInfo = hostInfo.view
-    // A view would omit empty lists, and the Node would then keep its previous entries.
+    // The typed setters omit empty lists, and the Node would then keep its previous entries.
     if let runtimeHandlers {
       let names =
         isolation.containerSupportError == nil ? runtimeHandlers.programs.keys.sorted() : []
@@ -162,10 +162,7 @@ public struct NodeReport: Hashable, Sendable {
     if hasContainers || !images.isEmpty {
       status.json["images"] = .array(
         images.sorted { $0.sizeBytes > $1.sizeBytes }.prefix(Self.imagesMax).map {
-          [
-            "names": .array($0.names.map(JSONValue.string)),
-            "sizeBytes": .number(JSONNumber($0.sizeBytes)),
-          ]
+          ["names": .strings($0.names), "sizeBytes": .integer($0.sizeBytes)]
         })
     }
     let metadata = MetaV1.ObjectMeta {
@@ -178,10 +175,10 @@ public struct NodeReport: Hashable, Sendable {
       "registered": .bool(isRegistered), ServiceLinks.capability: true, "storage": storage,
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
-        "keptLimits": .array(isolation.enforcedLimits.map { .string($0) }),
-        "notKeptLimits": .array(isolation.unenforcedLimits.map { .string($0) }),
+        "keptLimits": .strings(isolation.enforcedLimits),
+        "notKeptLimits": .strings(isolation.unenforcedLimits),
         "networkPolicies": .bool(enforcesPolicies),
-        "shared": .array(hasContainers ? [] : Self.sharedByProcesses.map { .string($0) }),
+        "shared": .strings(hasContainers ? [] : Self.sharedByProcesses),
       ],
     ])
   }
@@ -268,31 +265,25 @@ public struct HostInfo: Hashable, Sendable {
   public var storageKibibytes: Int64 = 0
   /// The number of huge pages that pods can use, by page size in bytes.
   public var hugePages: [Int64: Int64] = [:]
-  public var kernel: String
-  public var system: String
+  public var kernel = ""
+  public var system = ""
   /// The architecture as named by Go and Kubernetes: `amd64` or `arm64`.
-  public var architecture: String
-  public var boot: String
+  public var architecture = "unknown"
+  public var boot = ""
   /// The runtime version in the format of `nodeInfo`, such as `process://1`.
-  public var runtimeVersion: String
+  public var runtimeVersion = ""
   /// The ID of the installation, as in machine-id(5); empty if the host has none.
   public var machineID = ""
   /// The firmware's ID of the machine; empty if unknown.
   public var systemUUID = ""
 
-  /// The same version as the API server's `/version`: that of Kubernetes, with Keelson's version
-  /// as build metadata.
+  /// As in the API server's `/version`: the Kubernetes version, with Keelson's as build metadata.
   public static let kubeletVersion = KubernetesVersion.full
 
   public init(hostName: String, processors: Int, memoryKibibytes: Int64) {
     self.hostName = hostName
     self.processors = processors
     self.memoryKibibytes = memoryKibibytes
-    kernel = ""
-    system = ""
-    architecture = "unknown"
-    boot = ""
-    runtimeVersion = ""
   }
 
   var view: CoreV1.NodeSystemInfo {

@@ -7,13 +7,13 @@ struct PodConditions {
   let uninitialized: [String]
   /// The containers that determine the pod's readiness: sidecars and regular containers.
   let containers: [PodStatus.ContainerStatus]
-  let view: PodPlanner.PlanInput
+  let input: PodPlanner.PlanInput
 
-  private var startTime: WallTime? { view.observedState?.firstStart }
+  private var startTime: WallTime? { input.observedState?.firstStart }
 
   var all: [PodStatus.Condition] {
     // A pod that the node is about to terminate is not ready, which removes it from its Services.
-    let isStopping = disruption != nil || view.suspension != nil
+    let isStopping = disruption != nil || input.suspension != nil
     let unready = containers.filter { !$0.isReady || isStopping }.map(\.name)
     let isReady = unready.isEmpty
     var (reason, message) = ("", "")
@@ -33,9 +33,8 @@ struct PodConditions {
       initialized.message =
         "containers with incomplete status: [\(uninitialized.joined(separator: " "))]"
     }
-    // Host processes have no sandbox. For them, the condition is true from the first start to the
-    // last exit.
-    let hasSandbox = startTime != nil || view.desiredState?.sandbox != nil
+    // Host processes have no sandbox, so their condition is true from first start to last exit.
+    let hasSandbox = startTime != nil || input.desiredState?.sandbox != nil
     let isTerminal = phase == .succeeded || phase == .failed
     let readyToStart = PodStatus.Condition(
       type: "PodReadyToStartContainers", isTrue: hasSandbox && !isTerminal, reason: "",
@@ -48,7 +47,7 @@ struct PodConditions {
   }
 
   private var disruption: PodStatus.Condition? {
-    guard let failure = view.desiredState?.failure, failure.disruption != nil else { return nil }
+    guard let failure = input.desiredState?.failure, failure.disruption != nil else { return nil }
     return PodStatus.Condition(
       type: "DisruptionTarget", isTrue: true, reason: "TerminationByKubelet",
       message: failure.message)
@@ -56,9 +55,9 @@ struct PodConditions {
 
   /// These conditions exist only while a resize is pending or failing.
   private var resizeConditions: [PodStatus.Condition] {
-    let failure = view.observedState?.containers.lazy.compactMap(\.resizeFailure).first
+    let failure = input.observedState?.containers.lazy.compactMap(\.resizeFailure).first
     let reasons = [
-      ("PodResizePending", view.resizeRejection),
+      ("PodResizePending", input.resizeRejection),
       ("PodResizeInProgress", failure.map { WaitingReason(reason: "Error", message: $0) }),
     ]
     return reasons.compactMap { type, reason in

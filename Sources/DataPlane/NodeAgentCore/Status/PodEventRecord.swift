@@ -14,8 +14,7 @@ public struct PodIdentity: Hashable, Sendable {
 /// An event about a pod, to be written as a core/v1 Event. Delivery is best effort.
 public struct PodEventRecord: Hashable, Sendable {
   public var pod: PodIdentity
-  /// The container that the event refers to, such as `spec.containers{web}`; empty for the whole
-  /// pod.
+  /// The container that the event refers to, such as `spec.containers{web}`; empty for the pod.
   public var fieldPath: String
   public var isWarning: Bool
   public var reason: String

@@ -50,10 +50,7 @@ public struct PodStatus: Equatable, Sendable {
     public var isReady = false
 
     public var isRunning: Bool {
-      switch state {
-      case .running: true
-      case .waiting, .terminated, .neverStarted: false
-      }
+      if case .running = state { true } else { false }
     }
   }
 
@@ -79,38 +76,38 @@ public struct PodStatus: Equatable, Sendable {
   }
 
   /// Computes the status from the desired and observed state. All times come from the observed
-  /// state, so the same view always produces the same status.
-  public init(_ view: PodPlanner.PlanInput, backoff: RestartBackoff) {
-    switch view.intent {
+  /// state, so the same input always produces the same status.
+  public init(_ input: PodPlanner.PlanInput, backoff: RestartBackoff) {
+    switch input.intent {
     case .run(let pod), .stop(let pod):
-      if let failure = view.desiredState?.failure, view.desiredState?.containers.isEmpty == true,
+      if let failure = input.desiredState?.failure, input.desiredState?.containers.isEmpty == true,
         failure != .deadlineExceeded, failure.disruption == nil
       {
         self.init(rejectedWith: failure)
       } else {
-        self.init(pod, view: view, backoff: backoff)
+        self.init(pod, input: input, backoff: backoff)
       }
     case .remove:
-      self.init(phase: .pending, reason: "", message: "", view: view)
+      self.init(phase: .pending, reason: "", message: "", input: input)
     case .invalid(let error, let isDeleted):
       // An invalid pod waits, as in the kubelet. If it failed, its controller would immediately
       // replace it with another one that fails, in an endless loop.
-      let waitingReason = WaitingReason(error, of: view.runtime)
+      let waitingReason = WaitingReason(error, of: input.runtime)
       self.init(
         phase: isDeleted ? .failed : .pending, reason: waitingReason.reason,
-        message: waitingReason.message, view: view)
+        message: waitingReason.message, input: input)
     }
   }
 
   /// Creates a status without a pod object, from the containers in the desired state.
-  private init(phase: Phase, reason: String, message: String, view: PodPlanner.PlanInput) {
+  private init(phase: Phase, reason: String, message: String, input: PodPlanner.PlanInput) {
     self.phase = phase
     self.reason = reason
     self.message = message
     conditions = []
-    let builder = ContainerStatusBuilder(view: view, waiting: .waiting(reason: "", message: ""))
-    containers = (view.desiredState?.containers ?? []).map { builder.status(of: $0.spec.name) }
-    startTime = view.observedState?.firstStart
+    let builder = ContainerStatusBuilder(input: input, waiting: .waiting(reason: "", message: ""))
+    containers = (input.desiredState?.containers ?? []).map { builder.status(of: $0.spec.name) }
+    startTime = input.observedState?.firstStart
   }
 
   /// Creates the status of a rejected pod, with the kubelet's message (rejectPod).
@@ -122,17 +119,17 @@ public struct PodStatus: Equatable, Sendable {
     containers = []
   }
 
-  private init(_ pod: Pod, view: PodPlanner.PlanInput, backoff: RestartBackoff) {
-    let failure = view.desiredState?.failure
+  private init(_ pod: Pod, input: PodPlanner.PlanInput, backoff: RestartBackoff) {
+    let failure = input.desiredState?.failure
     let reason =
-      view.waitingReason?.reason
+      input.waitingReason?.reason
       ?? (pod.initContainers.isEmpty ? "ContainerCreating" : "PodInitializing")
     var builder = ContainerStatusBuilder(
-      view: view, waiting: .waiting(reason: reason, message: view.waitingReason?.message ?? ""))
+      input: input, waiting: .waiting(reason: reason, message: input.waitingReason?.message ?? ""))
     builder.backoff = backoff
     builder.isTerminating = failure != nil
-    if case .stop = view.intent { builder.isTerminating = true }
-    let progress = PodProgress(desiredState: view.desiredState, observedState: view.observedState)
+    if case .stop = input.intent { builder.isTerminating = true }
+    let progress = PodProgress(desiredState: input.desiredState, observedState: input.observedState)
     builder.isPodFinished = progress.isFinished(pod)
     let initStatuses = pod.initContainers.map {
       builder.status(of: $0.name, in: pod, isInitContainer: true)
@@ -142,9 +139,7 @@ public struct PodStatus: Equatable, Sendable {
     let incomplete =
       hasStarted
       ? [] : initStatuses.filter { !Self.isInitialized($0, isSidecar: pod.isSidecar($0.name)) }
-    let main = pod.containers.map {
-      builder.status(of: $0.name, in: pod, isInitContainer: false)
-    }
+    let main = pod.containers.map { builder.status(of: $0.name, in: pod, isInitContainer: false) }
     let all = initStatuses + main
     let allTerminated = all.allSatisfy(\.isTerminated)
     var phase = Self.computePhase(main)
@@ -160,7 +155,7 @@ public struct PodStatus: Equatable, Sendable {
     self.phase = phase
     self.reason = allTerminated ? failure?.reason ?? "" : ""
     message = allTerminated ? failure?.message ?? "" : ""
-    startTime = view.observedState?.firstStart
+    startTime = input.observedState?.firstStart
     initContainers = initStatuses
     containers = main
     ephemeralContainers = pod.ephemeralContainers.map {
@@ -169,7 +164,7 @@ public struct PodStatus: Equatable, Sendable {
     conditions =
       PodConditions(
         phase: phase, uninitialized: incomplete.map(\.name),
-        containers: initStatuses.filter { pod.isSidecar($0.name) } + main, view: view
+        containers: initStatuses.filter { pod.isSidecar($0.name) } + main, input: input
       ).all
   }
 
@@ -183,24 +178,17 @@ public struct PodStatus: Equatable, Sendable {
   /// Computes the phase like the kubelet's getPhase: Pending until every container has started,
   /// Succeeded or Failed once all have terminated permanently, and otherwise Running.
   private static func computePhase(_ containers: [ContainerStatus]) -> Phase {
-    var terminated = 0
-    var failed = 0
+    var hasFailure = false
     for container in containers {
       switch container.state {
-      case .running:
-        break
-      case .waiting:
-        if container.lastExit == nil { return .pending }
-      case .terminated(let exit):
-        terminated += 1
-        if exit.isFailure { failed += 1 }
-      case .neverStarted:
-        terminated += 1
-        failed += 1
+      case .running: break
+      case .waiting: if container.lastExit == nil { return .pending }
+      case .terminated(let exit): if exit.isFailure { hasFailure = true }
+      case .neverStarted: hasFailure = true
       }
     }
-    guard terminated == containers.count else { return .running }
-    return failed == 0 ? .succeeded : .failed
+    guard containers.allSatisfy(\.isTerminated) else { return .running }
+    return hasFailure ? .failed : .succeeded
   }
 }
 

@@ -25,8 +25,7 @@ public struct PodReport: Equatable, Sendable {
     self.status = status
   }
 
-  /// The report in the form of a core/v1 Pod, with the additional top-level field
-  /// `desiredRevision`.
+  /// The report as a core/v1 Pod, with additional top-level fields such as `desiredRevision`.
   public var json: JSONValue {
     var pod = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
     pod.json["metadata"] = PodIdentity(namespace: namespace, name: name, uid: uid).reference
@@ -42,8 +41,7 @@ extension PodStatus {
   var view: CoreV1.PodStatus {
     var status = CoreV1.PodStatus.empty
     (status.phase, status.reason, status.message) = (phase.rawValue, reason, message)
-    // The lists are omitted if there is only one address, because the status reconciler then adds
-    // them.
+    // `hostIPs` and `podIPs` are omitted for a single address; the status reconciler adds them.
     status.hostIP = hostAddresses.first ?? ""
     if hostAddresses.count > 1 { status.hostIPs = hostAddresses.map { ip in .init { $0.ip = ip } } }
     status.podIP = addresses.first ?? ""

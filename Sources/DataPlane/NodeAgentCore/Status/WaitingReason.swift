@@ -1,5 +1,4 @@
-/// Why a container or a resize is waiting, as shown in the pod status: a one-word reason and a
-/// message.
+/// Why a container or resize is waiting, as in the pod status: a one-word reason and a message.
 public struct WaitingReason: Equatable, Sendable {
   public var reason: String
   public var message: String

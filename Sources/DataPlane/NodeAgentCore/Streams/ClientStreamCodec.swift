@@ -1,8 +1,7 @@
 import Base
 import HTTP
 
-/// Decodes a client's bytes to stream events, and encodes commands as bytes, in one stream
-/// protocol.
+/// Decodes a client's bytes to stream events, and encodes commands, in one `ChannelProtocol`.
 struct ClientStreamCodec: Sendable {
   private let streamProtocol: ChannelProtocol
   private var messages = WebSocketReader(messageBytesMax: messageBytesMax)

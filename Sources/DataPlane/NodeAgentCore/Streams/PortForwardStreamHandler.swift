@@ -6,10 +6,9 @@ import HTTP
 struct PortForwardStreamHandler: SessionStreamHandler {
   /// With WebSocket channels, each requested port has exactly one connection.
   private let fixedPorts: [UInt16]
-  /// The error streams that have no data stream yet, by request ID. Clients open the data stream
-  /// second.
+  /// The error streams whose data stream the client has not opened yet, by request ID.
   private var unpaired: [Bytes: UInt32] = [:]
-  /// The connections by data stream ID, which is also the link ID.
+  /// The connections by data stream ID, which is also their `PodConnectionID`.
   private var connections: [UInt32: Connection] = [:]
 
   private struct Connection {
@@ -97,8 +96,7 @@ struct PortForwardStreamHandler: SessionStreamHandler {
     // WebSocket channels cannot signal a half-close.
     case .ended where !connection.hasClientClosed && fixedPorts.isEmpty:
       endStreams(stream, &actions)
-    // A broken connection is not reported as an error, because kubectl would close all other
-    // connections too.
+    // A broken connection is not reported as an error, or kubectl would close all the others too.
     case .ended, .closed: removeConnection(stream, &actions)
     }
   }

@@ -32,7 +32,7 @@ public struct StreamSession: Sendable {
     /// One complete message or frame for the client.
     case send(Bytes)
     case link(PodConnectionID, PodConnectionCommand)
-    /// Closes the client's connection and all links. It is the last effect.
+    /// Closes the connections to the client and into the pod. It is the last effect.
     case close(CloseReason)
   }
 

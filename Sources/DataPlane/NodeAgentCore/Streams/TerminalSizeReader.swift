@@ -1,8 +1,7 @@
 import Base
 import JSON
 
-/// Parses a stream of objects such as `{"Width":80,"Height":24}`. The input may be divided
-/// anywhere.
+/// Parses a stream of objects such as `{"Width":80,"Height":24}`, which may be divided anywhere.
 struct TerminalSizeReader: Sendable {
   private var unfinished: [UInt8] = []
 

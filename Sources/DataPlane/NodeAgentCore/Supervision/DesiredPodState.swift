@@ -7,8 +7,7 @@ public struct DesiredPodState: Hashable, Sendable {
   /// Increases with each change. The supervisor copies it to the observed state.
   public var generation: Int64
   public var containers: [DesiredContainerState]
-  /// Whether no more containers will be started soon. The supervisor then exits when none is
-  /// running.
+  /// Whether no more containers will be started soon. The supervisor then exits once none runs.
   public var isReleased: Bool
   /// Set if the node has permanently failed the pod. The supervisor ignores it.
   @IndirectOptional public var failure: PodFailure?
@@ -16,8 +15,7 @@ public struct DesiredPodState: Hashable, Sendable {
   @IndirectOptional public var sandbox: Sandbox?
   /// The addresses that the network assigned to the pod; empty if it uses the host network.
   public var addresses: [String] = []
-  /// When the node admitted a pod that runs as containers. Its active deadline counts from this
-  /// time.
+  /// When the node admitted a pod of OCI containers. Its active deadline counts from this time.
   public var admittedAt: WallTime?
   /// The total resources of all containers. They may change while the containers run.
   public var resources = PodResources()
@@ -63,14 +61,12 @@ public struct DesiredContainerState: Hashable, Sendable {
   public var spec: ContainerSpec
   /// The attempt number: 1 for the first start, incremented for each restart.
   public var attempt: Int
-  /// The number of consecutive restarts without a long enough run between them. It is the backoff
-  /// exponent.
+  /// The number of restarts since the backoff was last reset. It is the backoff exponent.
   public var consecutiveRestarts: Int
   /// Set if the attempt must stop, or must not start if it has not started yet.
   public var stop: StopRequest?
 
-  /// A request to send SIGTERM now and SIGKILL after the grace period. A period of 0 kills
-  /// immediately.
+  /// A request to send SIGTERM now and SIGKILL after the grace period, or only SIGKILL if it is 0.
   public struct StopRequest: Hashable, Sendable {
     public var graceMilliseconds: Int64
     /// The generation that first requested the stop. An observed state of this generation or later
@@ -209,8 +205,7 @@ public struct ContainerExit: Hashable, Sendable {
     case startError = "StartError"
     /// The exit was not observed, so the code is unknown and reported as 137.
     case unknown = "ContainerStatusUnknown"
-    /// The node shut down or crashed. Even the exit code 0 does not mean that the container
-    /// completed.
+    /// The node shut down or crashed. Even exit code 0 does not mean that the container completed.
     case nodeShutdown = "NodeShutdown"
   }
 

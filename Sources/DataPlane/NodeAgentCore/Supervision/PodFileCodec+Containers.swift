@@ -30,9 +30,7 @@ extension OCIContainer {
       image: try LocalImage(reader["image"].requirePresent()))
     sandboxID = try reader["sandbox"].string()
     security = try ContainerSecurityContext(reader["security"].requirePresent())
-    for mount in try reader["mounts"].requirePresent().list() {
-      mounts.append(try VolumeMount(mount))
-    }
+    mounts = try reader["mounts"].requirePresent().list().map(VolumeMount.init(file:))
     resources = try ContainerResources(reader["resources"].requirePresent())
     console.hasInput = try reader["input"].bool()
     console.closesInputOnce = try reader["inputOnce"].bool()
@@ -42,7 +40,7 @@ extension OCIContainer {
     fallsBackToLogs = try reader["fallsBackToLogs"].bool()
     target = try reader["target"].string()
     if let field = reader.optionalMember("runtime") { runtime = try field.string() }
-    for device in try reader["blockDevices"].list() { blockDevices.append(try VolumeMount(device)) }
+    blockDevices = try reader["blockDevices"].list().map(VolumeMount.init(file:))
     sharedMemoryBytes = try reader.optionalMember("sharedMemoryBytes")?.integer() ?? 0
     if let field = reader.optionalMember("options") { options = try ContainerOptions(field) }
     edits = try ContainerEdits(reader["edits"])
@@ -54,13 +52,12 @@ extension OCIContainer {
 
 extension LocalImage {
   fileprivate var json: JSONValue {
-    func stringArrayJSON(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
-    return .objectOmittingNils([
-      "id": .string(id), "digestName": .string(digestName), "layers": stringArrayJSON(layers),
-      "sizeBytes": .number(JSONNumber(sizeBytes)), "entrypoint": stringArrayJSON(entrypoint),
-      "command": stringArrayJSON(command), "environment": stringArrayJSON(environment),
+    .objectOmittingNils([
+      "id": .string(id), "digestName": .string(digestName), "layers": .strings(layers),
+      "sizeBytes": .integer(sizeBytes), "entrypoint": .strings(entrypoint),
+      "command": .strings(command), "environment": .strings(environment),
       "workingFolder": .string(workingDirectory), "user": .string(user),
-      "stopSignal": .string(stopSignal), "volumes": stringArrayJSON(volumes),
+      "stopSignal": .string(stopSignal), "volumes": .strings(volumes),
       "healthCheck": healthCheck.isEmpty ? .none : .string(healthCheck),
     ])
   }
@@ -90,7 +87,7 @@ extension VolumeMount {
     ])
   }
 
-  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
+  fileprivate init(file reader: StateFileReader) throws(PodFileError) {
     self.init(volume: try reader["volume"].string(), target: try reader["target"].string())
     subPath = try reader["subPath"].string()
     createsSubPath = try reader.optionalMember("createsSubPath")?.bool() ?? true
@@ -101,20 +98,17 @@ extension VolumeMount {
 
 extension Sandbox {
   var json: JSONValue {
-    var object = JSONObject()
-    object["id"] = .string(id)
-    for (name, path) in [("network", network), ("ipc", ipc), ("uts", uts)] {
-      if let path { object[name] = .string(path) }
-    }
-    if let users {
-      object["users"] = [
-        "path": .string(users.path), "firstHostID": .number(JSONNumber(Int64(users.firstHostID))),
-        "count": .number(JSONNumber(Int64(users.count))),
+    let users = users.map { users -> JSONValue in
+      [
+        "path": .string(users.path), "firstHostID": .integer(users.firstHostID),
+        "count": .integer(users.count),
       ]
     }
-    object["processes"] = .string(processes.rawValue)
-    object["mounts"] = .array(mounts.map(\.json))
-    return .object(object)
+    return .objectOmittingNils([
+      "id": .string(id), "network": network.map(JSONValue.string), "ipc": ipc.map(JSONValue.string),
+      "uts": uts.map(JSONValue.string), "users": users, "processes": .string(processes.rawValue),
+      "mounts": .array(mounts.map(\.json)),
+    ])
   }
 
   init(_ reader: StateFileReader) throws(PodFileError) {
@@ -128,9 +122,7 @@ extension Sandbox {
         count: try part["count"].integer())
     }
     processes = try reader["processes"].readEnumCase()
-    for mount in try reader["mounts"].requirePresent().list() {
-      mounts.append(try BindMount(mount))
-    }
+    mounts = try reader["mounts"].requirePresent().list().map(BindMount.init)
   }
 }
 

@@ -30,11 +30,12 @@ public struct StoredPodSpec: Hashable, Sendable {
   private static let format = "keelson.desired-pod/1"
 
   public var encoded: Bytes {
-    let value: JSONValue = [
-      "format": .string(Self.format), "revision": .number(JSONNumber(revision)),
-      "gone": .bool(isKeyDeleted), "value": .string(Base64.encode(value)),
-    ]
-    return Bytes(value.text() + "\n")
+    encodeStateFile(
+      format: Self.format,
+      [
+        "revision": .integer(revision), "gone": .bool(isKeyDeleted),
+        "value": .string(Base64.encode(value)),
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
@@ -53,40 +54,33 @@ extension DesiredPodState {
   public var encoded: Bytes {
     var object = JSONObject()
     object["format"] = .string(Self.format)
-    object["generation"] = .number(JSONNumber(generation))
+    object["generation"] = .integer(generation)
     object["released"] = .bool(isReleased)
     object["containers"] = .array(containers.map(\.json))
-    if let sandbox { object["sandbox"] = sandbox.json }
-    object["admittedAt"] = admittedAt.map { .number(JSONNumber($0.milliseconds)) }
-    if !addresses.isEmpty { object["addresses"] = .array(addresses.map { .string($0) }) }
+    object["sandbox"] = sandbox?.json
+    object["admittedAt"] = admittedAt.map { .integer($0.milliseconds) }
+    if !addresses.isEmpty { object["addresses"] = .strings(addresses) }
     if resources != PodResources() { object["resources"] = resources.json }
     object["oomOverride"] = oomOverride.map { .string($0.rawValue) }
     object["pidsMax"] = pidsMax.map { .integer($0) }
-    if let failure {
-      object["failure"] = [
-        "reason": .string(failure.reason), "message": .string(failure.message),
-      ]
+    object["failure"] = failure.map {
+      ["reason": .string($0.reason), "message": .string($0.message)]
     }
     object["disruption"] = failure?.disruption.map {
-      ["graceSeconds": .number(JSONNumber(Int64($0.graceSecondsMax))), "drains": .bool($0.drains)]
+      ["graceSeconds": .integer($0.graceSecondsMax), "drains": .bool($0.drains)]
     }
     return Bytes(JSONValue.object(object).text() + "\n")
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
-    var containers: [DesiredContainerState] = []
-    for element in try file["containers"].requirePresent().list() {
-      containers.append(try DesiredContainerState(element))
-    }
+    let containers = try file["containers"].requirePresent().list().map(DesiredContainerState.init)
     self.init(
       generation: try file["generation"].readBoundedInteger(), containers: containers,
       isReleased: try file["released"].bool())
     if let reader = file.optionalMember("sandbox") { sandbox = try Sandbox(reader) }
-    if let field = file.optionalMember("admittedAt") { admittedAt = try field.readTime() }
-    if let field = file.optionalMember("addresses") {
-      addresses = try field.requirePresent().strings()
-    }
+    admittedAt = try file.optionalMember("admittedAt")?.readTime()
+    addresses = try file.optionalMember("addresses")?.requirePresent().strings() ?? []
     if let reader = file.optionalMember("resources") { resources = try PodResources(reader) }
     if let field = file.optionalMember("oomOverride") {
       oomOverride = try field.readEnumCase() as PodResources.QoSClass
@@ -108,25 +102,23 @@ extension DesiredContainerState {
   fileprivate var json: JSONValue {
     var object = JSONObject()
     object["name"] = .string(spec.name)
-    object["attempt"] = .number(JSONNumber(Int64(attempt)))
-    object["streak"] = .number(JSONNumber(Int64(consecutiveRestarts)))
+    object["attempt"] = .integer(attempt)
+    object["streak"] = .integer(consecutiveRestarts)
     if let stop {
       var members = JSONObject()
-      members["graceMilliseconds"] = .number(JSONNumber(stop.graceMilliseconds))
-      members["generation"] = .number(JSONNumber(stop.generation))
+      members["graceMilliseconds"] = .integer(stop.graceMilliseconds)
+      members["generation"] = .integer(stop.generation)
       if stop.isProbeFailure { members["failure"] = true }
       object["stop"] = .object(members)
     }
     // A release without container support finds no `arguments`, and so runs nothing on the host.
-    object[spec.oci == nil ? "arguments" : "command"] = .array(spec.arguments.map { .string($0) })
-    if let oci = spec.oci { object["oci"] = oci.json }
+    object[spec.oci == nil ? "arguments" : "command"] = .strings(spec.arguments)
+    object["oci"] = spec.oci?.json
     object["environment"] = .array(
       spec.environment.map { ["name": .string($0.name), "value": .string($0.value)] })
-    if let directory = spec.workingDirectory { object["workingFolder"] = .string(directory) }
-    if let limit = spec.limits.cpuMillicores {
-      object["cpuMillicores"] = .number(JSONNumber(limit))
-    }
-    if let limit = spec.limits.memoryBytes { object["memoryBytes"] = .number(JSONNumber(limit)) }
+    object["workingFolder"] = spec.workingDirectory.map(JSONValue.string)
+    object["cpuMillicores"] = spec.limits.cpuMillicores.map { .integer($0) }
+    object["memoryBytes"] = spec.limits.memoryBytes.map { .integer($0) }
     return .object(object)
   }
 
@@ -134,10 +126,9 @@ extension DesiredContainerState {
     let arguments = try reader[reader["oci"].isPresent ? "command" : "arguments"].requirePresent()
       .strings()
     guard !arguments.isEmpty else { throw .invalid(field: "arguments") }
-    var environment: [EnvironmentVariable] = []
-    for element in try reader["environment"].requirePresent().list() {
-      environment.append(
-        EnvironmentVariable(try element["name"].string(), try element["value"].string()))
+    let environment = try reader["environment"].requirePresent().list().map {
+      entry throws(PodFileError) in
+      EnvironmentVariable(try entry["name"].string(), try entry["value"].string())
     }
     var stop: StopRequest?
     if let element = reader.optionalMember("stop") {
@@ -163,20 +154,18 @@ extension ObservedPodState {
   private static let format = "keelson.pod-record/1"
 
   public var encoded: Bytes {
-    var object = JSONObject()
-    object["format"] = .string(Self.format)
-    object["generation"] = .number(JSONNumber(generation))
-    if let firstStart { object["firstStart"] = .number(JSONNumber(firstStart.milliseconds)) }
-    object["containers"] = .array(containers.map(\.json))
-    return Bytes(JSONValue.object(object).text() + "\n")
+    encodeStateFile(
+      format: Self.format,
+      [
+        "generation": .integer(generation),
+        "firstStart": firstStart.map { .integer($0.milliseconds) },
+        "containers": .array(containers.map(\.json)),
+      ])
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try StateFileReader(bytes, format: Self.format)
-    var containers: [ObservedContainerState] = []
-    for element in try file["containers"].requirePresent().list() {
-      containers.append(try ObservedContainerState(element))
-    }
+    let containers = try file["containers"].requirePresent().list().map(ObservedContainerState.init)
     let firstStart = try file.optionalMember("firstStart")?.readTime()
     self.init(
       generation: try file["generation"].readBoundedInteger(), firstStart: firstStart,
@@ -191,12 +180,11 @@ extension ObservedContainerState {
     switch state {
     case .running(let running):
       var members = JSONObject()
-      members["attempt"] = .number(JSONNumber(Int64(running.attempt)))
+      members["attempt"] = .integer(running.attempt)
       running.process.write(into: &members)
-      members["startedAt"] = .number(JSONNumber(running.startedAt.milliseconds))
+      members["startedAt"] = .integer(running.startedAt.milliseconds)
       object["running"] = .object(members)
-    case .exited(let exit):
-      object["exited"] = exit.fileJSON
+    case .exited(let exit): object["exited"] = exit.fileJSON
     }
     if let previous { object["previous"] = previous.fileJSON }
     if !runtimeID.isEmpty { object["runtimeID"] = .string(runtimeID) }
@@ -217,8 +205,7 @@ extension ObservedContainerState {
     } else {
       throw .invalid(field: "running")
     }
-    var previous: ContainerExit?
-    if let exit = reader.optionalMember("previous") { previous = try ContainerExit(exit) }
+    let previous = try reader.optionalMember("previous").map(ContainerExit.init)
     self.init(name: try reader["name"].string(), state: state, previous: previous)
     if let field = reader.optionalMember("runtimeID") { runtimeID = try field.string() }
     if let part = reader.optionalMember("resources") { resources = try ContainerResources(part) }
@@ -228,7 +215,7 @@ extension ObservedContainerState {
 
 extension ProcessIdentity {
   func write(into object: inout JSONObject) {
-    object["pid"] = .number(JSONNumber(Int64(pid)))
+    object["pid"] = .integer(pid)
     object["startTicks"] = .number(JSONNumber(startTicks))
     object["boot"] = .string(boot)
   }
@@ -243,17 +230,13 @@ extension ProcessIdentity {
 
 extension ContainerExit {
   fileprivate var fileJSON: JSONValue {
-    var object = JSONObject()
-    object["attempt"] = .number(JSONNumber(Int64(attempt)))
-    object["code"] = .number(JSONNumber(Int64(code)))
-    object["signal"] = .number(JSONNumber(Int64(signal)))
-    object["reason"] = .string(reason.rawValue)
-    object["message"] = .string(message)
-    object["startedAt"] = .number(JSONNumber(startedAt.milliseconds))
-    object["finishedAt"] = .number(JSONNumber(finishedAt.milliseconds))
-    object["ranMilliseconds"] = .number(JSONNumber(ranMilliseconds))
-    object["consumption"] = resourceUsage?.json
-    return .object(object)
+    .objectOmittingNils([
+      "attempt": .integer(attempt), "code": .integer(code), "signal": .integer(signal),
+      "reason": .string(reason.rawValue), "message": .string(message),
+      "startedAt": .integer(startedAt.milliseconds),
+      "finishedAt": .integer(finishedAt.milliseconds),
+      "ranMilliseconds": .integer(ranMilliseconds), "consumption": resourceUsage?.json,
+    ])
   }
 
   fileprivate init(_ reader: StateFileReader) throws(PodFileError) {

@@ -27,11 +27,11 @@ extension PodSupervisorCore {
     /// Let the paused process execute. It has no effect on a process that has already started.
     case unpause(name: String)
     case signal(name: String, StopSignal)
-    /// Kill and remove everything of the container, including a spawn in progress. The value is the
-    /// recorded process, if any.
+    /// Kill the container, even while it is being spawned, and remove its resources. The identity
+    /// is that of its process in the observed state, if any.
     case cleanUp(name: String, ProcessIdentity?)
     case resize(PodResources, containers: [String: ContainerResources])
-    /// Deliver a `tick` no later than this time. Each step requests it again.
+    /// Deliver a `tick` no later than this time. Each call of `step` repeats the request.
     case wake(at: Instant)
     /// Exit, because nothing is running and nothing more is expected.
     case exit
@@ -39,10 +39,10 @@ extension PodSupervisorCore {
 
   /// The state in which a new supervisor finds a container.
   public enum RecoveredContainer: Hashable, Sendable {
-    /// The recorded process is running, and is now monitored.
+    /// The process in the observed state is running, and is now monitored.
     case alive
     case exited(ProcessExitStatus)
-    /// Leftovers that cannot be resumed, such as a container that was never recorded.
+    /// A container that cannot be adopted, such as one that is not in the observed state.
     case needsCleanup
   }
 

@@ -18,7 +18,7 @@ public struct PodSupervisorCore: Core, Sendable {
   public private(set) var desiredState: DesiredPodState?
   private var runningContainers: [String: RunningState] = [:]
   private var starting: [DesiredContainerState] = []
-  /// The containers to unpause after this step's save.
+  /// The containers to unpause once the observed state has been saved.
   private var pendingUnpause: [String] = []
   private var resizer = PodResizer()
   /// Overrides the desired state once the node shuts down.
@@ -148,8 +148,7 @@ public struct PodSupervisorCore: Core, Sendable {
       guard desired.attempt > observedState[name]?.attempt ?? 0, runningContainers[name] == nil,
         !starting.contains(where: { $0.spec.name == name })
       else { continue }
-      // If no other container runs, the spawn also applies the pod's resources, so no resize is
-      // needed.
+      // With no other container, the spawn applies the pod's resources, so no resize is needed.
       if runningContainers.isEmpty && starting.isEmpty { resizer.applied = desiredState.resources }
       starting.append(desired)
       effects.append(.spawn(desired.spec, attempt: desired.attempt))
@@ -219,15 +218,15 @@ public struct PodSupervisorCore: Core, Sendable {
     of name: String, _ running: RunningProcess, _ status: ProcessExitStatus?,
     at moment: ClockReading
   ) -> ContainerExit {
-    var makeExit = ContainerExit(
+    var exit = ContainerExit(
       attempt: running.attempt, code: status?.shellCode ?? 137, signal: status?.signal ?? 0,
       reason: shutdown == nil ? status?.reason ?? .unknown : .nodeShutdown,
       message: status?.message ?? "the exit status is unknown because the pod supervisor exited",
       startedAt: running.startedAt, finishedAt: moment.wall,
       ranMilliseconds: runningContainers[name].map { (moment.instant - $0.startedAt).milliseconds }
         ?? 0)
-    makeExit.resourceUsage = status?.resourceUsage
-    return makeExit
+    exit.resourceUsage = status?.resourceUsage
+    return exit
   }
 
   private mutating func recordExit(

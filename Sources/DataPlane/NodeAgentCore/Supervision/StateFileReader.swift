@@ -1,6 +1,14 @@
 import Base
 public import JSON
 
+/// Returns the contents of a state file: one line of JSON, without the members that are nil.
+func encodeStateFile(format: String, _ members: KeyValuePairs<String, JSONValue?>) -> Bytes {
+  var object = JSONObject()
+  object["format"] = .string(format)
+  for (name, value) in members { object[name] = value }
+  return Bytes(JSONValue.object(object).text() + "\n")
+}
+
 /// A reader for the node agent's own state files.
 typealias StateFileReader = JSONReader<PodFileError>
 
@@ -10,18 +18,12 @@ extension PodFileError: JSONReaderError {
 
 extension StateFileReader {
   init(_ bytes: Bytes, format: String) throws(PodFileError) {
-    let value: JSONValue
-    do {
-      value = try JSONValue(parsing: bytes)
-    } catch {
-      throw .notJSON("\(error)")
-    }
+    let value = try JSONValue(parsing: bytes, orThrow: PodFileError.notJSON)
     guard value["format"]?.string == format else { throw .otherFormat(expected: format) }
     self.init(value)
   }
 
-  /// Returns a member, or nil if it is omitted. A member that is null is returned, so that reading
-  /// its value fails.
+  /// Returns a member; nil if it is omitted. A null member is returned, so that reading it fails.
   func optionalMember(_ name: String) -> Self? { value[name].map { _ in self[name] } }
 
   func requirePresent() throws(PodFileError) -> Self {

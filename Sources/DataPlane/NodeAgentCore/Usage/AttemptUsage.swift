@@ -12,8 +12,8 @@ public struct AttemptUsage: Hashable, Sendable {
     self.peakMemoryBytes = peakMemoryBytes
   }
 
-  /// Returns the mean CPU usage and the peak memory. A run counts as at least one second, because
-  /// the runtime's own startup would inflate the usage of a very short one.
+  /// The run time counts as at least one second, because the OCI runtime's own startup would
+  /// inflate the mean CPU usage of a short-lived container.
   func meanCPUAndPeakMemory(overMilliseconds length: Int64) -> ResourceUsage {
     let nanocores = Int128(cpuMicroseconds) * 1_000_000 / Int128(max(length, 1000))
     return ResourceUsage(cpuNanocores: Int64(clamping: nanocores), memoryBytes: peakMemoryBytes)

@@ -36,8 +36,7 @@ public struct UsageMeter: Sendable {
       })
   }
 
-  /// Returns nil while one of the containers is too new, because a partial sum would be mistaken
-  /// for the whole pod.
+  /// Returns nil while a container is too new, as a partial sum would be mistaken for the pod's.
   private static func usage(
     of uid: String, _ containers: [RunningContainer], from old: UsageSample, to new: UsageSample
   ) -> PodUsage? {

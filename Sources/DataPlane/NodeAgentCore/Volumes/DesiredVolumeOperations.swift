@@ -6,8 +6,7 @@ import Objects
 ///     requested --> due --> in progress --> done
 ///                    ^----------/ after a failure, or if the operation has changed meanwhile
 ///
-/// This state is not persisted. Every operation is idempotent, so a restarted agent repeats all of
-/// them.
+/// This state is not persisted. The operations are idempotent, so a restarted agent repeats them.
 struct DesiredVolumeOperations: Sendable {
   /// The interval at which the operation of a ready volume is repeated to check its health.
   var checkInterval: Duration?
@@ -59,7 +58,8 @@ struct DesiredVolumeOperations: Sendable {
   }
 
   /// Returns the operations that are due, and marks them as in progress.
-  mutating func startDueOperations(now: Instant) -> [(name: String, order: DesiredVolumeState)] {
+  mutating func startDueOperations(now: Instant) -> [(name: String, operation: DesiredVolumeState)]
+  {
     due.filter { $0.value <= now && inProgress[$0.key] == nil }.keys.sorted().compactMap { name in
       due[name] = nil
       inProgress[name] = entries[name]?.revision
@@ -83,8 +83,7 @@ struct DesiredVolumeOperations: Sendable {
     case .failed(let cause): scheduleRetry(name, cause, now: now)
     case .awaitsRestart:
       awaitingRestart.insert(name)
-      // Also retry on a timer, because a host process may use the volume, and no event reports when
-      // it stops.
+      // Also retry on a timer, because no event reports when a host process stops using the volume.
       scheduleRetry(name, "in use", now: now)
     }
     return revision == 0 ? nil : revision

@@ -11,9 +11,9 @@ struct PodVolumeSet: Equatable, Sendable {
   private let unusable: [String: PodError]
   private let group: UInt32?
   private let signals: [VolumeChangeSignal]
-  /// The unique ConfigMaps and Secrets that `contents` needs.
+  /// The ConfigMaps and Secrets that `desiredContents` needs, without duplicates.
   private(set) var sources: [ObjectKey] = []
-  /// The unique tokens that `contents` needs.
+  /// The service account tokens that `desiredContents` needs, without duplicates.
   private(set) var tokens: [PodTokenRequest] = []
   /// The NFS and CSI volumes, one for each mount point.
   private(set) var externalMounts: [MountRequest] = []
@@ -69,11 +69,8 @@ struct PodVolumeSet: Equatable, Sendable {
 
   var images: [(volume: String, reference: String, policy: ImageRequest.ImagePullPolicy)] {
     volumes.compactMap { volume in
-      if case .image(let reference, let policy) = volume.source {
-        (volume.name, reference, policy)
-      } else {
-        nil
-      }
+      guard case .image(let reference, let policy) = volume.source else { return nil }
+      return (volume.name, reference, policy)
     }
   }
 
@@ -163,8 +160,8 @@ struct PodVolumeSet: Equatable, Sendable {
   /// renewal. With `mayBeEmpty`, a new projected volume is created without files instead.
   func desiredContents(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
-    fields: PodFieldResolver,
-    layers: [String: [String]] = [:], isRefresh: Bool = false, mayBeEmpty: Bool = false
+    fields: PodFieldResolver, layers: [String: [String]] = [:], isRefresh: Bool = false,
+    mayBeEmpty: Bool = false
   ) throws(PodError) -> VolumeContents {
     var projectedBytes = 0
     var fieldFiles: [String: Bytes] = [:]

@@ -12,7 +12,7 @@ enum PodVolumeSource: Hashable, Sendable {
   /// A volume that cannot be used yet, with the reason.
   case pending(String)
 
-  /// `pod` is the desired pod, to which the dispatcher has added the volumes of its claims.
+  /// `pod` is the pod from the store, which also contains the PersistentVolumes of its claims.
   init(_ volume: PodReader, of pod: CoreV1.Pod, name: PodIdentity) throws(PodError) {
     // Kubernetes treats a volume without a source as an emptyDir.
     let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
@@ -46,8 +46,7 @@ enum PodVolumeSource: Hashable, Sendable {
     switch try source["medium"].optionalText() ?? "" {
     case "": return .disk
     case "Memory":
-      // The volume's files count toward the pod's memory, so its size must not exceed the pod's
-      // memory limit.
+      // The volume's files count toward the pod's memory, so the pod's limit also limits its size.
       let podLimit = try PodResources(pod.specReader).total.limits.memoryBytes
       return .memory(bytesMax: [podLimit, sizeLimit].compactMap(\.self).min())
     case let medium where medium.hasPrefix(bytes: "HugePages"):

@@ -19,10 +19,8 @@ public struct VolumeChangeSignal: Hashable, Sendable {
     case failed(VolumeChangeSignal, cause: String)
   }
 
-  /// Parses a pod's annotation. `configurationVolumes` names the volumes that contain
-  /// configuration.
-  ///
-  /// It never throws, because a mistake in an annotation must not stop a running pod.
+  /// Parses a pod's annotation, without throwing, because a mistake must not stop a running pod.
+  /// `configurationVolumes` names the volumes with files from a ConfigMap or Secret.
   static func parseSignals(of pod: CoreV1.Pod, configurationVolumes: Set<String>)
     -> [VolumeChangeSignal]
   {

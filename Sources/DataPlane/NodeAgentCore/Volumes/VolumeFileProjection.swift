@@ -29,8 +29,7 @@ enum VolumeFileProjection: Hashable, Sendable {
     let fileInfo: FileInfo
   }
 
-  /// Throws `.unavailable` if something is not available yet. `cache` holds rendered files by field
-  /// path.
+  /// Throws `.unavailable` if a source is missing. `cache` holds rendered files by field path.
   func projectedFiles(
     sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
     fields: PodFieldResolver, cache: inout [String: Bytes]

@@ -5,8 +5,7 @@ public enum VolumePath {
 
   /// Returns the path components, without empty ones and `.`.
   public static func components(_ path: String) -> [String] {
-    // Split by bytes, like the kernel. A slash that is followed by a combining mark is not a
-    // separate character.
+    // Split by bytes, like the kernel: a slash and a following combining mark are one `Character`.
     path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
       .filter { $0 != "." }
   }

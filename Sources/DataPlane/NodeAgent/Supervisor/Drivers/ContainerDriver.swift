@@ -17,18 +17,15 @@ protocol ContainerDriver: AnyObject {
   func send(_ signal: PodSupervisorCore.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs an additional command in the container, in its own session.
   func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)
-  var wasOutOfMemory: Bool { get }
-  /// The resource usage of the container's processes, or nil if they have no cgroup.
-  var resourceUsage: AttemptUsage? { get }
-  /// Cancels a `createMainProcess` or `unpause` in progress. Nothing more is created or reported
-  /// for it.
+  /// The cgroup of the container's processes, which may not exist.
+  var cgroup: Cgroup { get }
+  /// Cancels a `createMainProcess` or `unpause`, which then creates and reports nothing more.
   func cancelStart() throws(Errno)
 }
 
 /// The standard streams of a new process.
 enum StandardIO {
-  /// Stdin, stdout and stderr, which stay open during the call that receives them. Nil means
-  /// /dev/null.
+  /// Stdin, stdout and stderr, which stay open during the call that gets them; nil for /dev/null.
   case descriptors([SharedDescriptor?])
   /// A new terminal of this size. 0 means that the size is not known yet.
   case terminal(columns: UInt16, rows: UInt16)

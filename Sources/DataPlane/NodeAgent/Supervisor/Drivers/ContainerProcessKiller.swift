@@ -41,12 +41,6 @@ struct ContainerProcessKiller {
   }
 
   private func cgroupMemberPIDs() -> Set<Int32> {
-    var members: Set<Int32> = []
-    for file in groupFiles {
-      // The group may not exist yet, or may have been removed.
-      guard let text = try? Files.read(file).text else { continue }
-      members.formUnion(text.split(byte: "\n").compactMap { Int32($0) })
-    }
-    return members
+    Set(groupFiles.flatMap { Files.readKernelFile($0).split(byte: "\n") }.compactMap { Int32($0) })
   }
 }

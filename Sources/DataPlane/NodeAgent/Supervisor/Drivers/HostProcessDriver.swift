@@ -30,8 +30,7 @@ final class HostProcessDriver: ContainerDriver {
     _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
   ) throws(HostFailure) {
     let launch = try withHostFailure(to: "start \(spec.arguments[0])") { () throws(Errno) in
-      _ = try cgroups.createCgroup(
-        groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
+      try cgroups.createCgroup(groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
       return try self.launch(spec.arguments, stdio) { specification throws(Errno) in
         let gated = try PausedChildProcess(specification)
         let pid = gated.pid
@@ -76,17 +75,9 @@ final class HostProcessDriver: ContainerDriver {
     _ command: [String], _ stdio: StandardIO,
     by start: (ProcessSpecification) throws(Errno) -> Int32
   ) throws(Errno) -> LaunchedProcess {
-    let environment = ContainerEnvironment(Machine.environment).merged(with: spec.environment)
-    guard let path = Process.findExecutable(command[0], path: environment.searchPath) else {
-      throw .notFound
-    }
-    var specification = ProcessSpecification(path)
-    specification.arguments = command
-    specification.environment = environment.assignments
-    specification.directory = spec.workingDirectory ?? "/"
-    specification.newSession = true
+    var specification = try ProcessSpecification(hostCommand: command, of: spec)
     // A process that an earlier release started has no cgroup in `cpuacct`.
-    specification.cgroupFiles = cgroups.existingCgroup(groupName).processFiles.filter(Files.exists)
+    specification.cgroupFiles = cgroup.processFiles.filter(Files.exists)
     switch stdio {
     case .descriptors(let streams):
       defer { withExtendedLifetime(streams) {} }
@@ -102,9 +93,7 @@ final class HostProcessDriver: ContainerDriver {
     }
   }
 
-  var wasOutOfMemory: Bool { cgroups.oomKillCount(cgroups.existingCgroup(groupName)) > 0 }
-
-  var resourceUsage: AttemptUsage? { cgroups.existingCgroup(groupName).consumption }
+  var cgroup: Cgroup { cgroups.existingCgroup(groupName) }
 
   func cancelStart() {
     gate = nil

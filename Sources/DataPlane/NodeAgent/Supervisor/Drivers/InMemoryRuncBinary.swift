@@ -21,8 +21,7 @@ public final class InMemoryRuncBinary {
       let status = try file.status()
       if current?.original == status { return }
       current = nil
-      // Copy only binaries, because a wrapper script may look for the real runc in its own
-      // directory.
+      // Copy only binaries, because a wrapper script may look for the real runc beside itself.
       guard try file.read(4, at: 0) == "\u{7f}ELF" else { return }
       current = (
         SharedDescriptor(try Files.makeSealedExecutable(file.readToEnd(), named: "runc")), status

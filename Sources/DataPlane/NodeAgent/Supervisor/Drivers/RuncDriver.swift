@@ -176,9 +176,7 @@ final class RuncDriver: ContainerDriver {
 
   // MARK: - Exit and cleanup
 
-  var wasOutOfMemory: Bool { cgroups.wasOOMKilled(container: spec.name) }
-
-  var resourceUsage: AttemptUsage? { cgroups.cgroup(container: spec.name).consumption }
+  var cgroup: Cgroup { cgroups.cgroup(container: spec.name) }
 
   func cancelStart() throws(Errno) {
     gate?.cancel()

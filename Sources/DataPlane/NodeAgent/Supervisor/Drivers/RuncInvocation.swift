@@ -4,7 +4,7 @@ import JSON
 import Linux
 import NodeAgentCore
 
-/// One asynchronous run of an OCI runtime that has runc's command line. After `create` and
+/// One asynchronous invocation of an OCI runtime that has runc's command line. After `create` and
 /// `exec --detach`, the pod supervisor becomes the parent of the new process.
 final class RuncInvocation {
   private let program: String
@@ -20,7 +20,7 @@ final class RuncInvocation {
   private static let timeoutSeconds = 120
   /// A filtered environment, because runc would pass on variables that systemd set for the agent,
   /// such as NOTIFY_SOCKET. runc works sequentially, so more Go threads would only spin.
-  static let environment = ContainerEnvironment(Machine.environment).assignments + ["GOMAXPROCS=1"]
+  static let environment = InheritedEnvironment.variables.map(\.assignment) + ["GOMAXPROCS=1"]
 
   /// Pass `attempt` for its single `create` call, whose files are stored and removed with the
   /// attempt's directory. Any other call gets a temporary directory.
@@ -38,8 +38,7 @@ final class RuncInvocation {
 
   deinit {
     guard isTemporary else { return }
-    // Defer the removal, so that the command's client is served first, at the end of this loop
-    // iteration.
+    // Defer the removal past this loop iteration, at whose end the command's client is served.
     _ = context.loop.schedule(after: .milliseconds(1)) { [context, path] in
       context.tryOrLog("remove \(path)") { try Files.removeTree(path) }
     }
@@ -108,9 +107,9 @@ final class RuncInvocation {
     _ = try runc.wait()
   }
 
-  private func readLaunchedProcess(by subcommand: String, id: String) -> Result<
-    LaunchedProcess, HostFailure
-  > {
+  private func readLaunchedProcess(by subcommand: String, id: String)
+    -> Result<LaunchedProcess, HostFailure>
+  {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(path + "/pid").text), pid > 1 else { throw .noProcess }
       var launch = LaunchedProcess(pid: pid, runtimeID: id)

@@ -67,8 +67,7 @@ final class ClientSession: TCPConnectionDelegate {
     }
   }
 
-  /// Sends the last frame. After that, the client's frames are dropped until it closes the
-  /// connection.
+  /// Sends the last frame. The client's frames are then dropped until it closes the connection.
   func finish(_ last: SupervisorFrame) {
     guard stage != .finished else { return }
     connection?.write(last.encoded)
@@ -133,8 +132,7 @@ final class ClientSession: TCPConnectionDelegate {
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
-    // Do not detach while the command is still starting, because it must get the frames that have
-    // already arrived.
+    // A command that is still starting stays attached, to get the frames that have arrived.
     if stage != .waiting { detachFromTarget() }
     port.sessionClosed()
   }

@@ -72,10 +72,8 @@ final class ContainerInput: EventSource {
 
   /// Returns false if some input remains buffered.
   private func writePending(to writer: SharedDescriptor) throws(Errno) -> Bool {
-    do throws(Errno) {
+    try ignoringErrno(.wouldBlock) { () throws(Errno) in
       while !pending.isEmpty { pending = pending.dropFirst(try writer.file.writeSome(pending)) }
-    } catch {
-      guard error == .wouldBlock else { throw error }
     }
     return pending.isEmpty
   }

@@ -17,8 +17,7 @@ final class ContainerOutput: EventSource {
   /// The maximum number of bytes to drain. No pipe holds more, so any further data comes from a
   /// writer that outlives the process.
   private static let drainBytesMax = 1 << 20
-  /// The rate limit for discarding output. It is needed because the CPU time for discarding is not
-  /// charged to the pod.
+  /// The rate limit for discarding output, whose CPU time is not charged to the pod.
   private static let discardBurst = (bytes: 256 << 10, pause: Duration.milliseconds(20))
 
   init(

@@ -8,8 +8,7 @@ import NodeAgentCore
 ///
 /// The streams outlive a supervisor. Output goes through named FIFOs that the container also has
 /// open for reading, so a write blocks until the next supervisor instead of failing. A
-/// `PauseProcess` holds the other end of stdin or the terminal, and the next supervisor copies it
-/// from there.
+/// `PauseProcess` holds the other end of stdin or the terminal, for the next supervisor to copy.
 final class ContainerStreams: StreamTarget {
   private(set) var input: ContainerInput?
   private let console: ContainerConsole
@@ -46,8 +45,7 @@ final class ContainerStreams: StreamTarget {
     }
     for stream in CRILogEncoder.Stream.allCases {
       try Files.makeNode(directory.fifoPath(stream), .fifo)
-      // Any user in the container may open /dev/stdout. The directory's mode keeps the host's users
-      // out.
+      // Any user in the container may open /dev/stdout. The directory's mode excludes host users.
       try Files.setMode(directory.fifoPath(stream), 0o666)
       ends.append(SharedDescriptor(try Files.open(directory.fifoPath(stream), [.read, .write])))
     }

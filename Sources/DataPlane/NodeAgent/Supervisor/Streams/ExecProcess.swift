@@ -22,8 +22,7 @@ final class ExecProcess: StreamTarget {
 
   func start(_ request: StreamRequest, by driver: any ContainerDriver) throws(HostFailure) {
     let size = session?.initialSize ?? (0, 0)
-    // The indexes are the standard descriptor numbers. The supervisor keeps the other end of each
-    // pipe.
+    // The indexes are the standard descriptor numbers. The supervisor keeps each pipe's other end.
     let requested =
       request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
     let pipes = try withHostFailure(to: "create the command's standard streams") {
@@ -64,8 +63,7 @@ final class ExecProcess: StreamTarget {
     self.pid = pid
     context.children.watch(pid) { [self] exit in
       self.pid = nil
-      // Do not wait for EOF, because the command's background processes may keep its streams open
-      // forever.
+      // Do not wait for EOF, because background processes may keep the streams open forever.
       for output in outputs { output.drainAndDiscardRest() }
       session?.finish(.exited(code: exit.shellCode))
     }

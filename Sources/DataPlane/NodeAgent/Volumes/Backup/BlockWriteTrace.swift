@@ -5,8 +5,7 @@ import Linux
 struct TracefsDirectory {
   let path: String
 
-  /// The prefix of this node's instance names. It is needed because trace instances are global, and
-  /// a host can have several nodes.
+  /// The prefix of this node's instance names, because all nodes of a host share the instances.
   private var prefix: String { "keelson-\(CRC32C.checksum(Bytes(path)))-" }
 
   func makeInstance(_ name: String) throws(Errno) -> String {
@@ -38,8 +37,7 @@ final class BlockWriteTrace: Sendable {
   private struct State {
     /// The blocks that were written, or nil if trace events were lost.
     var blocks: BlockSet?
-    /// The value that the device's counter of written sectors should have, according to the trace
-    /// events read so far.
+    /// The device's count of written sectors, according to the trace events read so far.
     var sectors: UInt64
   }
 
@@ -74,8 +72,7 @@ final class BlockWriteTrace: Sendable {
     }
   }
 
-  /// Returns the blocks that were written since the last call. Returns nil at the first call, and
-  /// if some are unknown.
+  /// Returns the blocks written since the last call; nil at the first call, or if some are unknown.
   func drainWrittenBlocks() throws(Errno) -> BlockSet? {
     let written = try Self.writtenSectors(in: statisticsFile)
     readEvents()
@@ -115,12 +112,8 @@ final class BlockWriteTrace: Sendable {
   }
 
   private func readNextLines() throws(Errno) -> [Substring] {
-    do {
-      return try pipe.read(128 << 10).text.split(byte: "\n")
-    } catch {
-      guard error == .wouldBlock else { throw error }
-      return []
-    }
+    let bytes = try ignoringErrno(.wouldBlock) { () throws(Errno) in try pipe.read(128 << 10) }
+    return bytes?.text.split(byte: "\n") ?? []
   }
 
   private static func writtenSectors(in file: String) throws(Errno) -> UInt64 {

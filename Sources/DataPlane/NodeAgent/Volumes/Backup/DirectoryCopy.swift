@@ -30,8 +30,7 @@ struct DirectoryCopy: VolumeCopy {
     let tests = ["-not", "-newerct", "2 seconds ago"]
     guard let files = try? findLargeFiles(timeout: Self.timeout, matching: tests), !files.isEmpty
     else { return }
-    // Sync first, because a write to a memory-mapped page updates the file's timestamp only if the
-    // page is clean.
+    // Sync first: a write to a memory-mapped page updates the timestamp only if the page is clean.
     try withHostFailure(to: "sync \(source)") { () throws(Errno) in
       try Files.syncFileSystem(of: source)
     }
@@ -49,7 +48,7 @@ struct DirectoryCopy: VolumeCopy {
         try Files.rename("\(work)/\(file.version)", to: "\(target)/\(file.path)")
       }
     }
-    try withHostFailure(to: "remove \(work)") { () throws(Errno) in try Files.removeTree(work) }
+    try HostFiles.removeTree(work)
     try VolumeProgram("cp").run(
       Self.flags + ["--update", "--one-file-system", "--no-target-directory", source, target],
       timeout: deadline - Machine.now())
@@ -72,8 +71,7 @@ struct DirectoryCopy: VolumeCopy {
     try Files.rename(partial, to: "\(work)/\(file.version)")
   }
 
-  /// Returns the large files, except those with several hard links or with a name that is not valid
-  /// UTF-8.
+  /// Returns the large files that have only one hard link, and a name that is valid UTF-8.
   private func findLargeFiles(timeout: Duration, matching tests: [String] = []) throws(HostFailure)
     -> [LargeFile]
   {
@@ -81,7 +79,7 @@ struct DirectoryCopy: VolumeCopy {
     try VolumeProgram("find").run(
       [source, "-ignore_readdir_race", "-xdev", "-type", "f", "-links", "1", "-size", "+1M"] + tests
         + ["-fprintf", list, #"%i_%C@_%s %P\0"#], timeout: timeout)
-    let lines = try withHostFailure(to: "read \(list)") { () throws(Errno) in try Files.read(list) }
+    let lines = try HostFiles.read(list)
     return lines.array.split(separator: 0).compactMap { line in
       Bytes(Array(line)).utf8?.split(atFirst: " ").map {
         LargeFile(version: String($0.before), path: String($0.after))

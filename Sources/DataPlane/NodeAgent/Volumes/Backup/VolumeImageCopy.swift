@@ -48,8 +48,7 @@ final class VolumeImageCopy: VolumeCopy {
       for _ in 0..<Self.passesMax {
         try Files.syncFileSystem(of: root.procPath)
         let bytes = try copyChangedBlocks(deadline: nil)
-        // Sync now, because the last sync would otherwise wait for these writes while the pods are
-        // frozen.
+        // Sync now, or the last sync would wait for these writes while the pods are frozen.
         try target.syncData()
         guard bytes > Self.smallPassBytes, bytes < previous else { return }
         previous = bytes

@@ -50,8 +50,7 @@ struct VolumeSnapshot: Sendable {
       for volume in volumes { try volume.withMounted { () throws(HostFailure) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
-      // Copy all volumes but the last twice, because they change again while the later ones are
-      // copied.
+      // Copy all volumes but the last twice, because they change while the later ones are copied.
       for copy in copies + copies.dropLast() { try copy.copyWhileRunning() }
       let group = try volumeGroup(of: name)
       guard group.volumes == Set(volumes.map(\.name)) else { continue }
@@ -90,7 +89,7 @@ struct VolumeSnapshot: Sendable {
 
   func removeCopies() throws(HostFailure) {
     tracing.removeInstances()
-    try withHostFailure(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+    try HostFiles.unmountAndRemoveTree(path)
   }
 
   /// Thaws the pods and removes the copies if an earlier node agent was killed during a backup.
@@ -116,7 +115,7 @@ struct VolumeSnapshot: Sendable {
     return group
   }
 
-  /// A copy that filled the disk would cause evictions.
+  /// Throws if the copies would fill the disk, which would cause evictions.
   private func checkSpace(for volumes: [LocalVolume]) throws(HostFailure) {
     let disk = try withHostFailure(to: "create \(path)") { () throws(Errno) in
       try Files.makeDirectories(path)

@@ -27,8 +27,8 @@ struct BlockingCSIAccess: Sendable {
       .get()
   }
 
-  func fetchTokens(_ requests: [PodTokenRequest]) throws(HostFailure) -> [PodTokenRequest:
-    IssuedToken]
+  func fetchTokens(_ requests: [PodTokenRequest]) throws(HostFailure)
+    -> [PodTokenRequest: IssuedToken]
   {
     var tokens: [PodTokenRequest: IssuedToken] = [:]
     for request in requests {

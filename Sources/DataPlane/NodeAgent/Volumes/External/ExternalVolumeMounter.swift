@@ -57,8 +57,7 @@ final class ExternalVolumeMounter: Sendable {
       try NFSMount(path: target.path)
         .mount(export, options: request.options, isReadOnly: request.isReadOnly)
     case .csi(let volume):
-      // Look up the driver before writing the record, so that a pod whose driver is missing can be
-      // deleted.
+      // Find the driver before writing the `MountRecord`, so a pod without it can still be deleted.
       let driver = try services.driver(of: volume.id)
       try withState(of: volume.attachment) { state throws(HostFailure) in
         if !state.isStaged { try stage(volume, request, by: driver) }
@@ -100,10 +99,7 @@ final class ExternalVolumeMounter: Sendable {
   }
 
   private func makeDirectory(_ name: String) throws(HostFailure) {
-    let path = kubelet.translateToHostPath(name)
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in
-      try Files.makeDirectories(path, mode: 0o750)
-    }
+    try HostFiles.makeDirectories(kubelet.translateToHostPath(name), mode: 0o750)
   }
 
   func measureVolume(_ request: MountRequest) -> VolumeStats? {
@@ -157,10 +153,8 @@ final class ExternalVolumeMounter: Sendable {
   func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
     do throws(HostFailure) {
       guard case .use(let use) = operation else { return try releaseVolume(name) }
-      return try use.expandedBytes.map { bytes throws(HostFailure) in
-        try expandVolume(name, to: bytes)
-      }
-        ?? .ready(path: kubelet.path)
+      guard let bytes = use.expandedBytes else { return .ready(path: kubelet.path) }
+      return try expandVolume(name, to: bytes)
     } catch {
       return .failed(error.message)
     }
@@ -202,9 +196,8 @@ final class ExternalVolumeMounter: Sendable {
   /// stay, so that the next agent completes the cleanup.
   static func detachAll(of node: NodeDirectory) throws(HostFailure) {
     let kubelet = KubeletDirectory(of: node)
-    for records in try node.listPodDirectories().map(MountRecords.init(of:)) + [
-      MountRecords(of: node)
-    ] {
+    let podRecords = try node.listPodDirectories().map(MountRecords.init(of:))
+    for records in podRecords + [MountRecords(of: node)] {
       for (_, record) in try records.readAll() {
         let path = kubelet.translateToHostPath(record.path)
         if record.volume == nil { try NFSMount(path: path).unmount() }

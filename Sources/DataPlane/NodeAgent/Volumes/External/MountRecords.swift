@@ -41,9 +41,7 @@ struct MountRecords: Sendable {
   }
 
   func remove(_ name: String) throws(HostFailure) {
-    try withHostFailure(to: "remove \(filePath(name))") { () throws(Errno) in
-      try Files.removeTree(filePath(name))
-    }
+    try HostFiles.removeTree(filePath(name))
   }
 
   private func filePath(_ name: String) -> String { "\(directory)/\(name).json" }

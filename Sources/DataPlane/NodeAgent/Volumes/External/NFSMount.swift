@@ -10,9 +10,7 @@ struct NFSMount {
 
   func mount(_ export: String, options: [String], isReadOnly: Bool) throws(HostFailure) {
     if Mounts.isMountPoint(path) { return }
-    try withHostFailure(to: "create \(path)") { () throws(Errno) in
-      try Files.makeDirectories(path, mode: 0o750)
-    }
+    try HostFiles.makeDirectories(path, mode: 0o750)
     // mount.nfs would retry for two minutes. The agent reports each failure and retries itself.
     // With `bg` it would return before the export is mounted.
     let all = ["retry=0"] + options + ["fg"] + (isReadOnly ? ["ro"] : [])

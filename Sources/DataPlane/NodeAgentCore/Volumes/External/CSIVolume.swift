@@ -7,7 +7,7 @@ public struct CSIVolume: Hashable, Sendable {
   public let id: CSIVolumeID
   /// The name of the volume's attachment to the node; nil for an inline volume.
   public let attachment: String?
-  /// The parameters of that attachment; nil until the volume is attached.
+  /// The parameters of the volume's attachment; nil until the volume is attached.
   var use: DesiredVolumeState.MountParameters?
   let fileSystem: String
   let attributes: [String: String]

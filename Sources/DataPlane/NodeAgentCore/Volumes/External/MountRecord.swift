@@ -30,10 +30,11 @@ public struct MountRecord: Equatable, Sendable {
   }
 
   public var encoded: Bytes {
-    let value = JSONValue.objectOmittingNils([
-      "format": .string(Self.format), "path": .string(path),
-      "volume": volume.map { .string($0.uniqueName) }, "attachment": attachment.map { .string($0) },
-    ])
-    return Bytes(value.text() + "\n")
+    encodeStateFile(
+      format: Self.format,
+      [
+        "path": .string(path), "volume": volume.map { .string($0.uniqueName) },
+        "attachment": attachment.map { .string($0) },
+      ])
   }
 }

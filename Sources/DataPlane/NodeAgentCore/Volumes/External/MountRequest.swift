@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// A pod's volume that is on another system: an NFS export, or a volume of a CSI driver. Mounting
-/// it can take minutes, so each is mounted in its own step.
+/// it can take minutes, so each is mounted by its own `PrerequisiteCommand`.
 public struct MountRequest: Hashable, Sendable {
   public let podUID: String
   /// The names of the pod's volumes. Several can refer to the same claim.
@@ -69,8 +69,7 @@ public struct MountRequest: Hashable, Sendable {
     }
   }
 
-  /// Returns the request with the parameters of its attachment, or nil while the volume is not
-  /// attached.
+  /// Returns the request with the parameters of its attachment; nil until the volume is attached.
   func resolved(by attachments: [String: DesiredVolumeState.MountParameters]) -> MountRequest? {
     guard var volume = csi, let attachment = volume.attachment else { return self }
     guard let use = attachments[attachment] else { return nil }
