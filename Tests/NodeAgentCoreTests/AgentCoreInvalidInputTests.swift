@@ -99,7 +99,7 @@ import Testing
   }
 
   @Test(arguments: 0..<100)
-  func `the agent core keeps running on arbitrary input`(seed: UInt64) {
+  func `AgentCore does not crash on random events`(seed: UInt64) {
     var random = PRNG(seed: seed)
     var core = AgentCore(AgentCore.Configuration(node: "n1"))
     var now = Instant(nanoseconds: 1)

@@ -31,7 +31,7 @@ import Testing
     #expect(signals(text).map { "\($0.container) \($0.signal) \($0.volumes.joined())" } == expected)
   }
 
-  @Test func `a signal for an unknown container name watches no volume, for any annotation`() {
+  @Test func `a change signal annotation watches volumes only if it names a known container`() {
     var random = PRNG(seed: 1)
     let pieces = ["=", ",", " ", "web", "HUP", "../", "é"]
     for _ in 0..<500 {

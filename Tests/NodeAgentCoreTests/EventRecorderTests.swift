@@ -85,7 +85,7 @@ extension APICall {
     }
   }
 
-  @Test func `a noisy reason is rate-limited without losing its count or other reasons`() {
+  @Test func `a repeated event is rate-limited, keeps its count, and blocks no other reason`() {
     var fixture = RecorderFixture()
     var writes = 0
     for _ in 0..<100 {

@@ -15,7 +15,7 @@ import Testing
   }
 
   @Test(arguments: ["../etc", "a b", "\\u0000"])
-  func `a pod name that is not a file name has no shared directory`(name: String) {
+  func `a pod whose name is not a valid file name gets no pod log directory`(name: String) {
     let pod = Bytes(#"{"metadata":{"name":"\#(name)"}}"#)
     #expect(PodLogSettings.Location(ofPod: pod, uid: "u", in: "/logs", owner: "/pods/u") == nil)
   }

@@ -20,7 +20,7 @@ import Testing
   }
 
   @Test(arguments: [Int64(1) << 31, .max])
-  func `a pod with periods beyond 32 bits can run`(seconds: Int64) throws {
+  func `a pod with grace periods that exceed 32 bits is accepted`(seconds: Int64) throws {
     let pod = try decode(
       """
       {"metadata":{"name":"a","deletionGracePeriodSeconds":\(seconds)},

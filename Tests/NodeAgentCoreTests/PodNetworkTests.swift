@@ -80,7 +80,7 @@ import Testing
     #expect(try JSONValue(parsing: Bytes(expected)).array == inputs)
   }
 
-  @Test func `plugins are given the highest version that the list offers`() throws {
+  @Test func `plugins get the highest supported CNI version in cniVersions`() throws {
     let versions = #""cniVersion":"0.3.1","cniVersions":["0.4.0","1.0.0","9.0.0"]"#
     let chain = try chain(Self.list.replacing(#""cniVersion":"1.0.0""#, with: versions))
     #expect(
@@ -89,7 +89,7 @@ import Testing
   }
 
   // CNI specification 1.1, section 2.
-  @Test func `operations depend on the version and can be disabled`() throws {
+  @Test func `CHECK, STATUS and GC depend on the CNI version and the disable options`() throws {
     let table: [(String, [CNIChain.Command])] = [
       (#""0.3.1""#, []), (#""1.0.0""#, [.check]),
       (#""1.1.0""#, [.check, .status, .collectGarbage]),

@@ -112,7 +112,7 @@ import Testing
     #expect(planner.plan(view, now: due).count == 1)
   }
 
-  @Test func `a run of ten minutes resets the restart backoff`() {
+  @Test func `the restart backoff is reset after a container has run for ten minutes`() {
     let view = PodPlanner.PlanInput(
       intent: .run(pod()), desiredState: desiredState(attempt: 7, streak: 6),
       observedState: exited(attempt: 7, code: 1, ran: 600_000), isSupervised: true,
@@ -142,7 +142,7 @@ import Testing
   @Test(arguments: [
     (Pod.RestartPolicy.never, Int32(1)), (.never, 0), (.onFailure, 0),
   ])
-  func `a permanently terminated container releases the supervisor`(
+  func `the supervisor is told to exit when no container will restart`(
     policy: Pod.RestartPolicy, code: Int32
   ) {
     let view = PodPlanner.PlanInput(

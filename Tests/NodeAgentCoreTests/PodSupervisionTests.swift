@@ -106,7 +106,7 @@ import Testing
     #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
   }
 
-  @Test func `a recorded attempt is never started again`() {
+  @Test func `a container attempt that has already run is never started again`() {
     var supervision = started()
     _ = step(&supervision, .exited(name: "main", .init(code: 3)))
     #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
@@ -166,7 +166,7 @@ import Testing
       ])
   }
 
-  @Test func `a stop before the start prevents the start`() {
+  @Test func `a container that is told to stop before it starts is never started`() {
     var supervision = PodSupervisorCore()
     #expect(step(&supervision, .desiredStateChanged(desiredState(1, stop: 1000))) == [.save])
     #expect(
@@ -175,7 +175,7 @@ import Testing
       ])
   }
 
-  @Test func `a released supervisor exits when its last process has exited`() {
+  @Test func `a supervisor that is told to exit waits for its last process`() {
     var supervision = started()
     #expect(step(&supervision, .desiredStateChanged(desiredState(2, isReleased: true))) == [.save])
     #expect(
@@ -250,7 +250,7 @@ import Testing
     #expect(supervision.observedState == ObservedPodState(generation: 2))
   }
 
-  @Test func `a supervisor without containers waits, writes nothing, and exits when released`() {
+  @Test func `a supervisor without containers saves nothing and waits until told to exit`() {
     var supervision = PodSupervisorCore()
     #expect(step(&supervision, .start(boot: "b")).isEmpty)
     #expect(

@@ -48,7 +48,7 @@ import Testing
     #expect(rejection(of: denied) == .forbidden)
   }
 
-  @Test func `malformed credentials need no review`() {
+  @Test func `a malformed Authorization header is rejected without a TokenReview`() {
     let long = Bytes(
       "Bearer " + String(repeating: "a", count: RequestAccessCheck.tokenBytesMax + 1))
     let headers: [Bytes?] = [
@@ -60,7 +60,7 @@ import Testing
     }
   }
 
-  @Test func `an incomplete response grants nothing`() throws {
+  @Test func `an incomplete review response grants no access`() throws {
     let start = RequestAccessCheck(
       authorization: "Bearer abc", node: "n1", permissions: permissions)
     let statuses: [JSONValue] = [

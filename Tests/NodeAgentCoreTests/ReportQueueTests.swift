@@ -49,7 +49,7 @@ import Testing
     #expect(queue.startNextWrite(now: now)?.value == "runs")
   }
 
-  @Test func `after a list, stored reports are not rewritten and stale keys are deleted`() {
+  @Test func `after listing the store, unchanged statuses are kept and stale keys are deleted`() {
     var queue = StatusReportQueue()
     queue.setDesiredValue("1", at: key, by: now)
     queue.setDesiredValue("n", at: "/nodes/n1/actual/node", by: now)
@@ -97,7 +97,7 @@ import Testing
     #expect(queue.nextDue == nil)
   }
 
-  @Test func `a list during a write does not overwrite the result of that write`() throws {
+  @Test func `listing the store during a write does not lose the revision of that write`() throws {
     var queue = StatusReportQueue()
     queue.setDesiredValue("1", at: key, by: now)
     let write = try next(&queue)

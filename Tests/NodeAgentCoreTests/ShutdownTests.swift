@@ -57,7 +57,9 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `preserved pods stop in the same order, and start again afterwards`(reboots: Bool) throws {
+  func `a shutdown that preserves pods stops them in order, then restarts them`(reboots: Bool)
+    throws
+  {
     var (harness, request) = (NodeHarness(), shutdown)
     request.preservesPods = true
     #expect(try NodeShutdownRequest(decoding: request.encoded) == request)

@@ -53,7 +53,7 @@ import Testing
     #expect(!harness.node.podUIDs.contains("u4"))
   }
 
-  @Test func `pods wait for a slow start only until its slot times out`() {
+  @Test func `a pod that starts slowly delays the next pod only until a timeout`() {
     let start = Instant(nanoseconds: 0)
     var queue = PodStartQueue(slotsMax: 1)
     for uid in ["b", "c", "a"] { queue.add(uid, now: start) }

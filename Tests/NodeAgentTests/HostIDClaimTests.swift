@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgent
 
 @Suite struct `Host user ID allocation` {
-  @Test func `no two pods share a range, and each gets the same range after a reboot`() throws {
+  @Test func `each pod gets its own host ID range, and the same one after a reboot`() throws {
     let directory = "/tmp/keelson-claims-\(Machine.randomUInt64())"
     defer { try? Files.removeTree(directory) }
     func reboot() throws {

@@ -44,7 +44,7 @@ import Testing
     #expect(try claim(by: pod("4")) == layer)
   }
 
-  @Test func `a layer is removed five minutes after the last pod in its namespace that uses it`()
+  @Test func `a writable layer is removed five minutes after the last pod that uses it`()
     throws
   {
     let (owner, _) = (try pod("1"), try pod("2", in: "other"))

@@ -19,7 +19,7 @@ import Testing
     try Process.spawn(ProcessSpecification(copy.executablePath(of: installed))).wait()
   }
 
-  @Test func `the copy is executed instead of the installed file, and cannot be modified`() throws {
+  @Test func `a read-only memfd copy of runc is executed instead of the installed file`() throws {
     try install(Files.read("/bin/true"))
     copy.refresh { installed }
     let path = try copy.executablePath(of: installed)
@@ -38,7 +38,7 @@ import Testing
     #expect(try exitOfRun() == .exited(code: 1))
   }
 
-  @Test func `a script is not copied`() throws {
+  @Test func `a runc that is a shell script is not copied to a memfd`() throws {
     try install("#!/bin/sh\nexec \"$0.real\" \"$@\"\n")
     copy.refresh { installed }
     #expect(try copy.executablePath(of: installed) == installed)

@@ -16,7 +16,7 @@ import Testing
     for (text, number) in numbers { #expect(Signal(stopSignal: text)?.number == number, "\(text)") }
   }
 
-  @Test func `a pod whose files were torn by a power failure is only torn down`() throws {
+  @Test func `a pod with state files corrupted by a power failure is only cleaned up`() throws {
     let directory = PodDirectory("/tmp/keelson-torn-\(Machine.randomUInt64())")
     try directory.create()
     defer { try? Files.removeTree(directory.path) }

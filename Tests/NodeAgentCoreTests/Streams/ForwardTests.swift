@@ -66,7 +66,7 @@ import Testing
       ])
   }
 
-  @Test func `each link connects once and disconnects once, for any order of events`() {
+  @Test func `each pod connection is opened once and closed once, for any order of events`() {
     var random = PRNG(seed: 1)
     for stream in stride(from: UInt32(7), to: 2_000, by: 4) {
       driver.send(.opening(stream - 2, "error"), .opening(stream, "data"))
