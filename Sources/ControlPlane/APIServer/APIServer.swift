@@ -214,7 +214,7 @@ public final class APIServer {
     case .head(let id, let status, let fields): responses?.sendHead(id, status, fields)
     case .body(let id, let bytes, let isLast): responses?.sendBody(id, bytes, isLast: isLast)
     case .abort(let id): responses?.abort(id)
-    case .callShell(let id, let query): handleQuery(query, of: id)
+    case .callShell(let id, let request): perform(request, for: id)
     case .handOver(let id, let fields): dispatcher?.markRelayed(id, adding: fields)
     case .audit(let events): auditLog?.append(events)
     case .forward(let id, let request): upstreams?.forwardRequest(id, request)
@@ -238,10 +238,13 @@ public final class APIServer {
     }
   }
 
-  private func handleQuery(_ query: ShellRequest, of id: RequestID) {
-    switch query {
-    case .verify(let token): performTokenOperation(.verify(token), of: id)
-    case .sign(let claims): performTokenOperation(.sign(claims), of: id)
+  private func perform(_ request: ShellRequest, for id: RequestID) {
+    let respond = { [host] (response: ShellResponse) in host.enqueue(.shellResponded(id, response))
+    }
+    switch request {
+    case .verify(let token):
+      withTokenKeys(for: id) { .verified(claims: try? $0.verifier.verifiedClaims(of: token)) }
+    case .sign(let claims): withTokenKeys(for: id) { $0.sign(claims) }
     case .check(let token, let keys):
       runOnWorker(for: id) {
         .verified(claims: JSONWebKey.verifiedClaims(of: token, signedByOneOf: keys))
@@ -255,28 +258,26 @@ public final class APIServer {
         }
       }
     case .usage(let agents): usage.requestUsage(agents, for: id)
-    case .call(let calls):
-      externalCaller.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
+    case .call(let calls): externalCaller.sendAll(calls) { respond(.called($0)) }
     case .callAgents(let calls):
-      NodeAgentRequestBatch.sendAll(calls, by: agents) { [host] in
-        host.enqueue(.shellResponded(id, .called($0)))
-      }
-    case .callExtensions(let calls):
-      frontProxy.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
+      NodeAgentRequestBatch.sendAll(calls, by: agents) { respond(.called($0)) }
+    case .callExtensions(let calls): frontProxy.sendAll(calls) { respond(.called($0)) }
     case .metrics:
       metrics.unreadableKeys.set(host.core.unreadableKeyCount)
       let metricsText = metrics.render(revision: host.core.revision, watches: host.core.watchCount)
-      host.enqueue(.shellResponded(id, .metrics(Bytes(metricsText + host.core.flowControlMetrics))))
+      respond(.metrics(Bytes(metricsText + host.core.flowControlMetrics)))
     }
   }
 
   /// Signs or verifies a token off the event loop, because each signature takes 0.1 ms.
-  private func performTokenOperation(_ operation: TokenOperation, of id: RequestID) {
+  private func withTokenKeys(
+    for id: RequestID, _ body: @escaping @Sendable (TokenKeys) -> ShellResponse
+  ) {
     guard let tokens else {
       return host.enqueue(
         .shellResponded(id, .failed("this API server has no service account keys")))
     }
-    runOnWorker(for: id) { tokens.perform(operation) }
+    runOnWorker(for: id) { body(tokens) }
   }
 
   private func runOnWorker(for id: RequestID, _ body: @escaping @Sendable () -> ShellResponse) {

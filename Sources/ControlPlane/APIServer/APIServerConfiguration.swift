@@ -64,21 +64,10 @@ public struct TokenKeys: Sendable {
   }
 
   /// Can be called on any thread.
-  func perform(_ token: TokenOperation) -> ShellResponse {
-    switch token {
-    case .verify(let token):
-      return .verified(claims: try? verifier.verifiedClaims(of: token))
-    case .sign(let claims):
-      guard let signer else { return .failed("this API server has no service account signing key") }
-      do throws(CryptoError) { return .signed(token: try signer.signToken(claims: claims)) } catch {
-        return .failed(error.description)
-      }
+  func sign(_ claims: Bytes) -> ShellResponse {
+    guard let signer else { return .failed("this API server has no service account signing key") }
+    do throws(CryptoError) { return .signed(token: try signer.signToken(claims: claims)) } catch {
+      return .failed(error.description)
     }
   }
-}
-
-/// A token operation that runs on a worker thread.
-enum TokenOperation: Sendable {
-  case verify(String)
-  case sign(Bytes)
 }

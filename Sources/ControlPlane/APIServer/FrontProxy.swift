@@ -56,15 +56,8 @@ final class FrontProxy {
       let request = HTTPClient.Request(Bytes(call.method), call.target, fields: call.fields)
       do throws(SetupError) {
         let server = HTTPClient.Server(try Self.endpoint(of: call), named: call.host)
-        try client(for: extensionCall).send(request, to: server, timeout: call.timeout) { outcome in
-          switch outcome {
-          case .success(let response):
-            record(
-              .responded(APIResponse(response.status, response.fields, body: response.body)),
-              at: index)
-          case .failure(let error):
-            record(.failed(OutboundCaller.errorMessage(error, host: call.host)), at: index)
-          }
+        try client(for: extensionCall).send(request, to: server, timeout: call.timeout) {
+          record(OutboundCaller.outcome(of: call, $0), at: index)
         }
       } catch {
         record(.failed(error.text), at: index)

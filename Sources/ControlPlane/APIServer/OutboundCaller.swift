@@ -60,13 +60,7 @@ final class OutboundCaller {
       return completeWithFailure(
         "unable to load root certificates: unable to parse bytes as PEM block")
     }
-    func finish(_ outcome: HTTPClient.Outcome) {
-      switch outcome {
-      case .success(let response):
-        completion(.responded(APIResponse(response.status, response.fields, body: response.body)))
-      case .failure(let error): completion(.failed(Self.errorMessage(error, host: call.host)))
-      }
-    }
+    func finish(_ result: HTTPClient.Outcome) { completion(Self.outcome(of: call, result)) }
     let (method, timeout) = (Bytes(call.method), min(call.timeout, Self.timeoutMax))
     if let url = call.externalURL {
       let request = ExternalRequest(method, url, fields: call.fields, body: call.body)
@@ -100,7 +94,15 @@ final class OutboundCaller {
     return clients.last
   }
 
-  // MARK: - Failures
+  // MARK: - Outcomes
+
+  static func outcome(of call: OutboundCall, _ result: HTTPClient.Outcome) -> OutboundCall.Outcome {
+    switch result {
+    case .success(let response):
+      .responded(APIResponse(response.status, response.fields, body: response.body))
+    case .failure(let error): .failed(errorMessage(error, host: call.host))
+    }
+  }
 
   /// Formats an error as Go does, because operators search for these messages.
   static func errorMessage(_ error: HTTPClientError, host: String) -> String {

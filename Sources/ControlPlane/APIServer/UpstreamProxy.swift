@@ -131,19 +131,17 @@ final class UpstreamProxy {
     case .closed(let id):
       guard let proxied = streams.removeValue(forKey: id) else { return false }
       proxied.stream.cancel()
-      return true
     case .congested(let id):
       guard let proxied = streams[id] else { return false }
       proxied.stream.pauseReading()
-      return true
     case .writable(let id):
       guard let proxied = streams[id] else { return false }
       proxied.stream.resumeReading()
-      return true
     case .start, .request, .store, .shellResponded, .relayed, .rejected, .objectsDecoded, .tick,
       .stop:
       return false
     }
+    return true
   }
 
   /// Ends all proxied requests. Clients can reconnect to another API server.

@@ -205,24 +205,19 @@ extension APICore {
       exchange.isFresh = true
       return advanceRequest(exchange)
     }
-    if exchange.waitsBriefly {
-      exchange.waitsBriefly = false
-      exchanges[id] = exchange
-      waiting[id] = revision
-      briefWaiters.append(id)
-    } else {
-      exchange.isFresh = true
-      exchanges[id] = exchange
-      waitForRevision(id, for: revision)
-    }
+    let waitsBriefly = exchange.waitsBriefly
+    if waitsBriefly { exchange.waitsBriefly = false } else { exchange.isFresh = true }
+    exchanges[id] = exchange
+    guard waitsBriefly else { return waitForRevision(id, for: revision) }
+    waiting[id] = revision
+    briefWaiters.append(id)
   }
 
   /// Resumes the requests in `briefWaiters`, even if the view has not yet reached the revision that
   /// they wait for.
   mutating func resumeSameStepWaiters() {
     guard !briefWaiters.isEmpty else { return }
-    let ids = briefWaiters
-    briefWaiters = []
+    let ids = exchange(&briefWaiters, with: [])
     for id in ids where waiting.removeValue(forKey: id) != nil { advanceRequest(id) }
   }
 
@@ -326,10 +321,8 @@ extension APICore {
       }
     case .rejected(let status): respond(id, Self.apiStatus(of: status).response)
     case .unknown:
-      respond(
-        id,
-        APIStatus.timeout("the store did not respond; the write may or may not have been applied")
-          .response)
+      let text = "the store did not respond; the write may or may not have been applied"
+      respond(id, APIStatus.timeout(text).response)
     case .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a Txn is answered by a Txn")
     }
@@ -348,8 +341,7 @@ extension APICore {
     } else {
       eventLease.recordGrantFailure(now: now.instant, random: &random)
     }
-    let commits = awaitingEventLease
-    awaitingEventLease = []
+    let commits = exchange(&awaitingEventLease, with: [])
     for (id, commit) in commits where exchanges[id] != nil { sendCommit(commit, id) }
   }
 

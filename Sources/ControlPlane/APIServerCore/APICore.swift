@@ -102,11 +102,6 @@ public struct APICore: Core, Sendable {
     case eventLease
   }
 
-  private struct Deadline: Sendable {
-    let at: Instant
-    let id: RequestID
-  }
-
   /// The request or key that is being processed, for the log if the process crashes.
   public let crashContext = CrashContext()
   let configuration: Configuration
@@ -137,7 +132,7 @@ public struct APICore: Core, Sendable {
   /// The deadlines of the requests in `waiting` that wait only for a limited time.
   var waitDeadlines: [RequestID: Instant] = [:]
   /// The request deadlines, in order of arrival. Some of the requests have already finished.
-  private var deadlines = Deque<Deadline>()
+  private var deadlines = Deque<(id: RequestID, at: Instant)>()
   /// The requests that wait for the next linearizable read while one is in flight.
   var awaitingFreshness: [RequestID] = []
   var isFreshnessReadInFlight = false
@@ -252,7 +247,7 @@ public struct APICore: Core, Sendable {
   mutating func receiveRequest(_ id: RequestID, _ request: APIRequest) {
     // The query is left out because it can contain secrets, such as the arguments of `exec`.
     crashContext.set(request.method, request.info?.target.path ?? "")
-    deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
+    deadlines.append((id, now.instant + configuration.requestTimeout))
     audit?.recordArrival(id, request, at: now.wall)
     startRequest(id, request)
   }
@@ -415,8 +410,7 @@ public struct APICore: Core, Sendable {
   /// Resumes the watches that waited for past changes, which are now loaded or compacted.
   private mutating func resumeAfterBackfill() {
     guard !cache.isBackfilling else { return }
-    let ids = awaitingBackfill
-    awaitingBackfill = []
+    let ids = exchange(&awaitingBackfill, with: [])
     for id in ids where isAwaitingResponse(id) { advanceRequest(id) }
   }
 
@@ -431,8 +425,7 @@ public struct APICore: Core, Sendable {
     updateExtensions(update.changes)
     emit(hub.apply(update, in: cache, now: now))
     guard !waiting.isEmpty else { return }
-    let reached = waiting.filter { $0.value <= cache.revision }.keys.sorted()
-    for id in reached {
+    for id in waiting.filter({ $0.value <= cache.revision }).keys.sorted() {
       waiting[id] = nil
       waitDeadlines[id] = nil
       advanceRequest(id)

@@ -56,7 +56,7 @@ enum RequestRouter {
       try checkTimeout(exchange.info)
       if let verdict = DashboardRequest.handleRequest(exchange, serving) { return verdict }
       if let verdict = try HistoryRequest.handleRequest(exchange, serving) { return verdict }
-      if let verdict = try Authorization.authorize(&exchange, serving) { return verdict }
+      try Authorization.authorize(&exchange, serving)
     }
     if let verdict = try ExtensionProxy.handleRequest(&exchange, serving, random: &context.random) {
       return verdict
@@ -141,9 +141,6 @@ enum RequestRouter {
 
   /// Whether the error is caused by the request itself, so that a newer view cannot change it.
   static func isIndependentOfView(_ status: APIStatus) -> Bool {
-    switch status.code {
-    case 400, 401, 405, 406, 413, 415: true
-    default: false
-    }
+    [400, 401, 405, 406, 413, 415].contains(status.code)
   }
 }

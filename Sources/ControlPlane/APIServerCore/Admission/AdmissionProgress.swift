@@ -121,12 +121,16 @@ extension RequestState {
     -> AuthorizerQuery.Authorizer
   {
     { [access = serving.access] query in
-      let user = query.account.map { UserInfo(account: $0) } ?? writer
+      let account = query.account.map {
+        UserInfo(
+          name: UserInfo.serviceAccountName($0.namespace, $0.name),
+          groups: UserInfo.serviceAccountGroups($0.namespace))
+      }
       let resource = AccessAttributes.ResourceAttributes(
         group: query.group, plural: query.resource, subresource: query.subresource,
         namespace: query.namespace, name: query.name)
       let target = query.path.map(AccessAttributes.RequestTarget.path) ?? .resource(resource)
-      return access.allowReason(user, may: AccessAttributes(verb: query.verb, target))
+      return access.allowReason(account ?? writer, may: AccessAttributes(verb: query.verb, target))
     }
   }
 }
@@ -139,14 +143,6 @@ extension Rejection {
       .beingDeleted, .conflict, .failed, .denied, .needsAPIServer:
       false
     }
-  }
-}
-
-extension UserInfo {
-  fileprivate init(account: AuthorizerQuery.ServiceAccount) {
-    self.init(
-      name: Self.serviceAccountName(account.namespace, account.name),
-      groups: ["system:serviceaccounts", "system:serviceaccounts:\(account.namespace)"])
   }
 }
 

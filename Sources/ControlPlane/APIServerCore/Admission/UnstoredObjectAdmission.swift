@@ -64,11 +64,8 @@ enum UnstoredObjectAdmission {
       guard let served = resource.subresources.first(where: { $0.name == requested.subresource }),
         documentSubresources.contains(served.name)
       else { return nil }
-      // The resource table writes the kind as `v1/Binding` or `policy/v1/Eviction`.
-      let parts = served.kind.split(byte: "/").map(String.init)
-      kind = Kind(
-        group: parts.count > 2 ? parts[0] : "", version: parts[parts.count - 2],
-        name: parts[parts.count - 1], plural: "", isNamespaced: true)
+      let (group, version, name) = KindReferenceParser.parse(served.kind)
+      kind = Kind(group: group, version: version, name: name, plural: "", isNamespaced: true)
     }
     let isConnection = kind.name.hasSuffix("Options")
     guard isConnection || info.verb == .create else { return nil }

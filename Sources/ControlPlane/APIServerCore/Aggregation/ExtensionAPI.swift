@@ -48,10 +48,6 @@ struct ExtensionAPI: Sendable {
     }
   }
 
-  init(_ spec: Spec) {
-    self.spec = spec
-  }
-
   /// Returns a call to a random endpoint of the Service.
   func makeCall(
     _ target: String, in view: ClusterView, random: inout PRNG

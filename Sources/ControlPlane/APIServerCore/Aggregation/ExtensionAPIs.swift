@@ -46,14 +46,13 @@ struct ExtensionAPIs: Sendable {
         if !apis.isEmpty { scheduleImmediateCheck(for: object, key, now: now) }
         continue
       }
-      let (old, new) = (
-        change.old.flatMap(ExtensionAPI.Spec.init), change.new.flatMap(ExtensionAPI.Spec.init)
-      )
+      let old = change.old.flatMap(ExtensionAPI.Spec.init)
+      let new = change.new.flatMap(ExtensionAPI.Spec.init)
       guard old != new else { continue }
       documents = ExtensionDiscovery.Cache([:])
       if let old { (apis[old.name], schedules[old.name]) = (nil, nil) }
       if let new {
-        (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), CheckSchedule(due: now))
+        (apis[new.name], schedules[new.name]) = (ExtensionAPI(spec: new), CheckSchedule(due: now))
       }
       if new == nil, let stored = change.new { local.append(stored) }
     }

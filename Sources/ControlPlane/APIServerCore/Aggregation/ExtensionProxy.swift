@@ -27,7 +27,7 @@ enum ExtensionProxy {
       call = try api.makeCall(exchange.request.target, in: serving.view, random: &random)
     } catch {
       // The APIService condition has the details, for users who may read it.
-      throw APIStatus(503, "ServiceUnavailable", "service unavailable: \(error.reason)")
+      throw .serviceUnavailable("service unavailable: \(error.reason)")
     }
     (call.call.method, call.call.body) = (exchange.request.method, exchange.request.body)
     call.call.fields = try forwardedHeaders(of: exchange)
@@ -87,9 +87,5 @@ public struct ExtensionResponse: RelayedResponse {
 
   public func receiveEnd() -> [ResponsePart] {
     [bodiless.map(ResponsePart.complete) ?? .body(Bytes(), isLast: true)]
-  }
-
-  public func failureResponse(_ reason: String) -> APIResponse {
-    APIStatus(503, "ServiceUnavailable", "error trying to reach service: \(reason)").response
   }
 }

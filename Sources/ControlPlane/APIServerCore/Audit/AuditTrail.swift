@@ -154,8 +154,7 @@ struct AuditTrail: Sendable {
   }
 
   private static func isLongRunning(_ event: AuditEvent) -> Bool {
-    guard let info = event.request.info else { return false }
-    return info.isLongRunning
+    event.request.info?.isLongRunning == true
   }
 
   private static func includesResponse(_ event: AuditEvent) -> Bool {

@@ -31,27 +31,28 @@ enum Impersonation {
         "Internal Server Error: \(target): requested \(formatReferences(groups, uid, extra)) "
           + "without impersonating a user")
     }
+    func requirePermission(_ resource: AccessAttributes.ResourceAttributes) throws(APIStatus) {
+      let attributes = AccessAttributes(verb: "impersonate", .resource(resource))
+      if serving.access.allows(requester, attributes) { return }
+      throw Authorization.forbidden(requester, attributes)
+    }
     var user = UserInfo(name: name, uid: uid, groups: groups, extra: extra)
     if let account = user.serviceAccount {
       try requirePermission(
-        .init(plural: "serviceaccounts", namespace: account.namespace, name: account.name),
-        requester, serving)
+        .init(plural: "serviceaccounts", namespace: account.namespace, name: account.name))
       if groups.isEmpty { user.groups = UserInfo.serviceAccountGroups(account.namespace) }
     } else {
-      try requirePermission(.init(plural: "users", name: name), requester, serving)
+      try requirePermission(.init(plural: "users", name: name))
     }
-    for group in groups {
-      try requirePermission(.init(plural: "groups", name: group), requester, serving)
-    }
+    for group in groups { try requirePermission(.init(plural: "groups", name: group)) }
     if !uid.isEmpty {
-      try requirePermission(
-        .init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
+      try requirePermission(.init(group: authenticationGroup, plural: "uids", name: uid))
     }
     for entry in extra {
       for value in entry.values {
         let resource = AccessAttributes.ResourceAttributes(
           group: authenticationGroup, plural: "userextras", subresource: entry.name, name: value)
-        try requirePermission(resource, requester, serving)
+        try requirePermission(resource)
       }
     }
     let isAnonymous = name == UserInfo.anonymous.name
@@ -62,15 +63,6 @@ enum Impersonation {
       }
     }
     return user
-  }
-
-  private static func requirePermission(
-    _ resource: AccessAttributes.ResourceAttributes, _ requester: UserInfo, _ serving: ServerContext
-  ) throws(APIStatus) {
-    let attributes = AccessAttributes(verb: "impersonate", .resource(resource))
-    guard serving.access.allowReason(requester, may: attributes) != nil else {
-      throw Authorization.forbidden(requester, attributes)
-    }
   }
 
   /// Groups the extra values by name. One name may appear in several headers, percent-encoded and

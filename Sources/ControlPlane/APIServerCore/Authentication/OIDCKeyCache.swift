@@ -118,19 +118,16 @@ struct OIDCKeyCache: Sendable {
     }
     switch state {
     case .idle: preconditionFailure("nothing was asked")
-    case .discovering(let since):
+    case .discovering(let since), .fetching(let since):
       do throws(Failure) {
         if let request = try redirectRequest(shellResponse) { return .send(request) }
-        let request = try keySetRequest(try Self.parseJSONBody(shellResponse))
-        state = .fetching(since: since)
-        return .send(request)
-      } catch {
-        return finishFetch(since, error.text)
-      }
-    case .fetching(let since):
-      do throws(Failure) {
-        if let request = try redirectRequest(shellResponse) { return .send(request) }
-        try replaceKeys(by: try Self.parseJSONBody(shellResponse))
+        let document = try Self.parseJSONBody(shellResponse)
+        if case .discovering = state {
+          let request = try keySetRequest(document)
+          state = .fetching(since: since)
+          return .send(request)
+        }
+        try replaceKeys(by: document)
         return finishFetch(since, nil)
       } catch {
         return finishFetch(since, error.text)
@@ -180,9 +177,9 @@ struct OIDCKeyCache: Sendable {
   }
 
   private mutating func makeGetRequest(_ text: String) throws(Failure) -> ShellRequest {
-    let failure = Failure(text: "\(GoStringFormatting.quoted(text)) is not a valid https URL")
-    guard let url = try? URL(text) else { throw failure }
-    guard url.scheme == "https" else { throw failure }
+    guard let url = try? URL(text), url.scheme == "https" else {
+      throw Failure(text: "\(GoStringFormatting.quoted(text)) is not a valid https URL")
+    }
     requestedURLs.append(url)
     var call = OutboundCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
     (call.method, call.externalURL) = ("GET", url)

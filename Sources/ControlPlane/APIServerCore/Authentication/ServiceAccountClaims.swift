@@ -35,8 +35,8 @@ struct ServiceAccountClaims: Equatable, Sendable {
 
   /// Fails if the claims are not those of a service account token.
   init?(_ bytes: Bytes) {
-    guard let json = try? JSONValue(parsing: bytes) else { return nil }
-    guard let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
+    guard let json = try? JSONValue(parsing: bytes),
+      let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
       let expires = json["exp"]?.int64, let privateClaims = json["kubernetes.io"],
       let namespace = privateClaims["namespace"]?.string, !namespace.isEmpty,
       let account = ObjectReference(privateClaims["serviceaccount"]), !account.uid.isEmpty

@@ -171,17 +171,12 @@ extension UserInfo {
     }
     addExtra("credential-id", claims.id.isEmpty ? "" : "JTI=\(claims.id)")
     var node = claims.node
-    var pod: ServiceAccountClaims.ObjectReference?
-    switch claims.bound {
-    case .pod(let bound): pod = bound
-    case .node(let bound): node = bound
-    case .secret, nil: break
-    }
+    if case .node(let bound) = claims.bound { node = bound }
     if let node {
       addExtra("node-name", node.name)
       addExtra("node-uid", node.uid)
     }
-    if let pod {
+    if case .pod(let pod) = claims.bound {
       addExtra("pod-name", pod.name)
       addExtra("pod-uid", pod.uid)
     }

@@ -12,18 +12,13 @@ struct TokenCache: Sendable {
     case secret(SecretTokenClaims)
   }
 
-  private struct Entry: Sendable {
-    let claims: Claims
-    let until: Instant
-  }
-
-  private var entries: [ExactString: Entry] = [:]
+  private var entries: [ExactString: Claims] = [:]
   /// Oldest first, which is also the order of expiry.
   private var order = Deque<(token: String, until: Instant)>()
 
   var count: Int { entries.count }
 
-  subscript(token: String) -> Claims? { entries[ExactString(token)]?.claims }
+  subscript(token: String) -> Claims? { entries[ExactString(token)] }
 
   /// Caches a token with a valid signature. Claims that are not a service account's are ignored.
   mutating func put(_ token: String, claims bytes: Bytes, now: Instant) {
@@ -32,9 +27,8 @@ struct TokenCache: Sendable {
       ?? SecretTokenClaims(bytes).map(Claims.secret)
     guard let claims, entries[ExactString(token)] == nil else { return }
     if entries.count == Self.countMax { removeFirst() }
-    let until = now + Self.lifetime
-    entries[ExactString(token)] = Entry(claims: claims, until: until)
-    order.append((token, until))
+    entries[ExactString(token)] = claims
+    order.append((token, now + Self.lifetime))
   }
 
   mutating func removeExpired(_ now: Instant) {

@@ -8,20 +8,16 @@ enum Authorization {
   private static let openPaths: Set = ["/healthz", "/livez", "/readyz"]
 
   /// Marks the exchange as authorized, or throws 403.
-  static func authorize(
-    _ exchange: inout RequestState, _ serving: ServerContext
-  ) throws(APIStatus) -> HandlerAction? {
+  static func authorize(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
+  {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
-    if user.isMaster || openPaths.contains(exchange.info.target.path) {
-      exchange.isAuthorized = true
-      return nil
+    let info = exchange.info
+    if !user.isMaster, !openPaths.contains(info.target.path) {
+      try requirePermission(
+        user, may: attributes(of: info), serving, selector: info.target["fieldSelector"])
+      try NodeRestriction(user, serving)?.admitRequest(info)
     }
-    let attributes = attributes(of: exchange.info)
-    try requirePermission(
-      user, may: attributes, serving, selector: exchange.info.target["fieldSelector"])
-    try NodeRestriction(user, serving)?.admitRequest(exchange.info)
     exchange.isAuthorized = true
-    return nil
   }
 
   /// Throws 403 unless the action is allowed. `selector` is the field selector of a list or watch.
@@ -29,7 +25,7 @@ enum Authorization {
     _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext,
     selector: String? = nil
   ) throws(APIStatus) {
-    if serving.access.allowReason(user, may: attributes) != nil { return }
+    if serving.access.allows(user, attributes) { return }
     guard let node = user.node else { throw forbidden(user, attributes) }
     let authorizer = NodeAuthorizer(node: node, view: serving.view)
     if let reason = authorizer.denialReason(of: attributes, selector: selector) {

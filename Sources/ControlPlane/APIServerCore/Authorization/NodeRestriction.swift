@@ -185,19 +185,13 @@ struct NodeRestriction {
   /// Throws 403 unless the token is bound to one of the node's pods. `uid` is the pod UID in the
   /// request.
   func requireTokenBinding(_ claims: ServiceAccountClaims, boundTo uid: String) throws(APIStatus) {
-    guard case .pod? = claims.bound else {
-      throw forbidden(
-        .serviceAccount, claims.account.name, "node requested token not bound to a pod")
+    func denial(_ reason: String) -> APIStatus {
+      forbidden(.serviceAccount, claims.account.name, "node requested token \(reason)")
     }
-    guard !uid.isEmpty else {
-      throw forbidden(
-        .serviceAccount, claims.account.name,
-        "node requested token with a pod binding without a uid")
-    }
+    guard case .pod? = claims.bound else { throw denial("not bound to a pod") }
+    guard !uid.isEmpty else { throw denial("with a pod binding without a uid") }
     guard claims.node?.name == node else {
-      throw forbidden(
-        .serviceAccount, claims.account.name,
-        "node requested token bound to a pod scheduled on a different node")
+      throw denial("bound to a pod scheduled on a different node")
     }
   }
 

@@ -71,12 +71,11 @@ enum PrivilegeEscalationCheck {
     ofNamespace namespace: JSONObject, replacing old: JSONObject?, _ user: UserInfo,
     _ access: RBACIndex
   ) -> String? {
-    let volumes = AccessAttributes.ResourceAttributes(
-      group: "", plural: Kind.persistentVolume.plural, namespace: "", name: "")
+    let volumes = AccessAttributes.ResourceAttributes(plural: Kind.persistentVolume.plural)
     let before = old.map { ObjectMeta(of: $0).annotations } ?? [:]
     let changed = ObjectMeta(of: namespace).annotations.filter { before[$0.key] != $0.value }.keys
     guard let name = changed.filter({ ExtensionPermission(of: $0) == .createVolumes }).min(),
-      access.allowReason(user, may: AccessAttributes(verb: "create", .resource(volumes))) == nil
+      !access.allows(user, AccessAttributes(verb: "create", .resource(volumes)))
     else { return nil }
     return "the annotation \(name) gives access to the deleted volumes of another namespace, and "
       + "requires the permission to create persistentvolumes"
@@ -126,7 +125,7 @@ enum PrivilegeEscalationCheck {
   ) -> Bool {
     let resource = AccessAttributes.ResourceAttributes(
       group: group, plural: role.kind.plural, namespace: namespace, name: role.name)
-    return access.allowReason(user, may: AccessAttributes(verb: verb, .resource(resource))) != nil
+    return access.allows(user, AccessAttributes(verb: verb, .resource(resource)))
   }
 
   /// Returns the error message, with the missing rules sorted by their text.

@@ -125,6 +125,10 @@ struct RBACIndex: Sendable {
     return found.map(Self.describe)
   }
 
+  func allows(_ user: UserInfo, _ attributes: AccessAttributes) -> Bool {
+    allowReason(user, may: attributes) != nil
+  }
+
   /// Returns all rules that apply to the user: first the cluster-wide rules, then those of the
   /// namespace.
   func rules(of user: UserInfo, in namespace: String) -> [PolicyRule] {

@@ -53,8 +53,7 @@ struct SigningAdmission {
     let isPermitted = [old.signerName, domainWildcard].contains { name in
       let signer = AccessAttributes.ResourceAttributes(
         group: Kind.certificateSigningRequest.group, plural: "signers", name: name)
-      return serving.access.allowReason(user, may: AccessAttributes(verb: verb, .resource(signer)))
-        != nil
+      return serving.access.allows(user, AccessAttributes(verb: verb, .resource(signer)))
     }
     guard !isPermitted else { return nil }
     return

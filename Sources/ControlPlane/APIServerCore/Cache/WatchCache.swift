@@ -213,10 +213,7 @@ struct WatchCache: Sendable {
   /// included, because they are selected by content in large numbers.
   static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
 
-  mutating func drainNewlyUnreadable() -> [UnreadableKey] {
-    defer { newlyUnreadable = [] }
-    return newlyUnreadable
-  }
+  mutating func drainNewlyUnreadable() -> [UnreadableKey] { exchange(&newlyUnreadable, with: []) }
 
   private mutating func recordUnreadable(_ entry: UnreadableKey) {
     unreadable[entry.key] = entry

@@ -33,7 +33,11 @@ extension OutboundCall {
       }
       servicePort = reference.port
     } else {
-      let url = try Self.parseWebhookURL(clientConfig["url"]?.string ?? "")
+      let text = clientConfig["url"]?.string ?? ""
+      guard let url = try? URL(text), url.scheme == "https" else {
+        throw WebhookCallError(
+          text: "\(GoStringFormatting.quoted(text)) is not a URL of the form https://host[/path]")
+      }
       self.init(
         host: url.host, port: Int(url.port ?? 443),
         target: (url.path.isEmpty ? "/" : url.path) + query)
@@ -93,11 +97,4 @@ extension OutboundCall {
     }
   }
 
-  private static func parseWebhookURL(_ text: String) throws(WebhookCallError) -> URL {
-    let invalidURL = WebhookCallError(
-      text: "\(GoStringFormatting.quoted(text)) is not a URL of the form https://host[/path]")
-    guard let url = try? URL(text) else { throw invalidURL }
-    guard url.scheme == "https" else { throw invalidURL }
-    return url
-  }
 }

@@ -8,6 +8,8 @@ struct ServiceReference: Equatable, Sendable {
   let name: String
   let port: Int
 
+  typealias Endpoint = (address: String, port: Int)
+
   /// A webhook's reference has the same fields as that of an APIService.
   init(_ service: APIRegistrationV1.ServiceReference) {
     (namespace, name, port) = (service.namespace, service.name, Int(service.port ?? 443))
@@ -20,9 +22,7 @@ struct ServiceReference: Equatable, Sendable {
   ///
   /// Any endpoint qualifies, whether it is a pod or a manually added address. The certificate
   /// authenticates the server, and only an administrator can set its CA.
-  func endpoint(
-    in view: ClusterView, random: inout PRNG
-  ) throws(WebhookCallError) -> (address: String, port: Int) {
+  func endpoint(in view: ClusterView, random: inout PRNG) throws(WebhookCallError) -> Endpoint {
     guard !namespace.isEmpty, !name.isEmpty,
       let service = view[ObjectKey(.service, namespace: namespace, name: name)]
     else { throw WebhookCallError(text: "service \(GoStringFormatting.quoted(name)) not found") }
@@ -45,9 +45,8 @@ struct ServiceReference: Equatable, Sendable {
     return found[random.randomBelow(found.count)]
   }
 
-  private func endpointsFromEndpointsObject(
-    at portName: String, in view: ClusterView
-  ) -> [(address: String, port: Int)] {
+  private func endpointsFromEndpointsObject(at portName: String, in view: ClusterView) -> [Endpoint]
+  {
     let listed = view[ObjectKey(.endpoints, namespace: namespace, name: name)]
     return (listed.map(CoreV1.Endpoints.init)?.subsets ?? []).flatMap { subset in
       Self.addressPortPairs(
@@ -56,9 +55,7 @@ struct ServiceReference: Equatable, Sendable {
   }
 
   /// A Service without a selector may have EndpointSlices and no Endpoints.
-  private func endpointsFromSlices(
-    at portName: String, in view: ClusterView
-  ) -> [(address: String, port: Int)] {
+  private func endpointsFromSlices(at portName: String, in view: ClusterView) -> [Endpoint] {
     let slices = view.objects(.endpointSlice, in: namespace).map(DiscoveryV1.EndpointSlice.init)
     return slices.filter { $0.metadata.labels["kubernetes.io/service-name"] == name }.flatMap {
       slice in
@@ -68,9 +65,7 @@ struct ServiceReference: Equatable, Sendable {
     }
   }
 
-  private static func addressPortPairs(_ addresses: [String], _ port: Int64?) -> [(
-    address: String, port: Int
-  )] {
+  private static func addressPortPairs(_ addresses: [String], _ port: Int64?) -> [Endpoint] {
     guard let port else { return [] }
     return addresses.map { ($0, Int(port)) }
   }

@@ -12,11 +12,6 @@ struct ConversionWebhookCall: Sendable {
   static let bytesMax = 1 << 20
   private static let timeoutSeconds: Int64 = 30
 
-  struct Request: Hashable, Sendable {
-    let object: JSONObject
-    let apiVersion: String
-  }
-
   let objects: [JSONObject]
   let apiVersion: String
   let call: OutboundCall
@@ -89,7 +84,7 @@ struct ConversionWebhookCall: Sendable {
     do throws(JSONError) {
       review = try JSONValue(parsing: body)
     } catch {
-      throw conversionError("json parse error: \(GoJSONErrorMessages.message(of: error, in: body))")
+      throw conversionError("json parse error: \(error.goMessage(in: body))")
     }
     guard let response = review["response"], !response.isNull else {
       throw conversionError("no response provided")

@@ -16,7 +16,7 @@ struct PendingRead: Sendable {
 }
 
 extension ReadHandler {
-  /// Responds with `finish` once every state is in the version of `custom`.
+  /// Responds with `finish` once every object is converted to the version of `custom`.
   static func respondAfterConversion(
     _ states: [ObjectState], to custom: CustomKindVersion, _ exchange: inout RequestState,
     _ serving: ServerContext,

@@ -26,9 +26,7 @@ public struct DashboardRequest: Sendable {
         access: serving.access))
   }
 
-  public func allows(_ attributes: AccessAttributes) -> Bool {
-    access.allowReason(user, may: attributes) != nil
-  }
+  public func allows(_ attributes: AccessAttributes) -> Bool { access.allows(user, attributes) }
 
   /// Throws 403 unless RBAC allows the user this action.
   public func requirePermission(_ attributes: AccessAttributes) throws(APIStatus) {

@@ -34,14 +34,22 @@ enum APIDiscovery {
   private static func documentResponse(
     _ document: Document, _ contentType: String, _ exchange: RequestState
   ) -> APIResponse {
-    var fields = HeaderFields()
-    fields.append("content-type", Bytes(contentType))
-    fields.append("etag", document.tag)
-    fields.append("vary", "Accept")
-    fields.append("cache-control", "public")
-    let known = exchange.request.fields["if-none-match"]
-    return known == document.tag
-      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: document.body)
+    exchange.conditionalResponse(contentType, tag: document.tag, caching: "public") {
+      document.body
+    }
+  }
+}
+
+extension RequestState {
+  /// Returns a document with the ETag `tag`, or 304 if the request's `If-None-Match` has that tag.
+  func conditionalResponse(_ type: String, tag: Bytes, caching: Bytes, body: () -> Bytes)
+    -> APIResponse
+  {
+    let fields: HeaderFields = [
+      "content-type": Bytes(type), "etag": tag, "vary": "Accept", "cache-control": caching,
+    ]
+    return request.fields["if-none-match"] == tag
+      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: body())
   }
 }
 
@@ -146,7 +154,6 @@ extension Array {
 
 // MARK: - Aggregated
 
-/// One version of aggregated discovery.
 private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
   case v2, v2beta1
 
@@ -209,16 +216,16 @@ private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
     object["responseKind"] = responseKind("\(kind.apiVersion)/\(kind.name)")
     object["scope"] = kind.isNamespaced ? "Namespaced" : "Cluster"
     object["singularResource"] = .string(resource.singular)
-    object["verbs"] = stringArray(resource.verbs)
-    if !resource.shortNames.isEmpty { object["shortNames"] = stringArray(resource.shortNames) }
-    if !resource.categories.isEmpty { object["categories"] = stringArray(resource.categories) }
+    object["verbs"] = .strings(resource.verbs)
+    if !resource.shortNames.isEmpty { object["shortNames"] = .strings(resource.shortNames) }
+    if !resource.categories.isEmpty { object["categories"] = .strings(resource.categories) }
     let subresources = resource.subresources
     if !subresources.isEmpty {
       object["subresources"] = .array(
         subresources.map { subresource in
           [
             "subresource": .string(subresource.name),
-            "responseKind": responseKind(subresource.kind), "verbs": stringArray(subresource.verbs),
+            "responseKind": responseKind(subresource.kind), "verbs": .strings(subresource.verbs),
           ]
         })
     }
@@ -230,9 +237,6 @@ private enum AggregatedDiscoveryVersion: String, CaseIterable, Sendable {
     return ["group": .string(group), "version": .string(version), "kind": .string(kind)]
   }
 
-  private static func stringArray(_ texts: [String]) -> JSONValue {
-    .array(texts.map(JSONValue.string))
-  }
 }
 
 /// Parses kind references such as `autoscaling/v1/Scale` and `v1/Pod`.
@@ -290,18 +294,13 @@ private enum LegacyDiscovery {
     entry["singularName"] = .string(resource.singular)
     entry["namespaced"] = .bool(kind.isNamespaced)
     entry["kind"] = .string(kind.name)
-    entry["verbs"] = .array(resource.verbs.map(JSONValue.string))
-    if !resource.shortNames.isEmpty {
-      entry["shortNames"] = .array(resource.shortNames.map(JSONValue.string))
-    }
-    if !resource.categories.isEmpty {
-      entry["categories"] = .array(resource.categories.map(JSONValue.string))
-    }
+    entry["verbs"] = .strings(resource.verbs)
+    if !resource.shortNames.isEmpty { entry["shortNames"] = .strings(resource.shortNames) }
+    if !resource.categories.isEmpty { entry["categories"] = .strings(resource.categories) }
     if !resource.storageVersionHash.isEmpty {
       entry["storageVersionHash"] = .string(resource.storageVersionHash)
     }
-    let parts = resource.subresources.map {
-      subresource -> JSONValue in
+    let parts = resource.subresources.map { subresource -> JSONValue in
       var entry = JSONObject()
       let subresourceKind = KindReferenceParser.parse(subresource.kind)
       entry["name"] = .string("\(kind.plural)/\(subresource.name)")
@@ -312,7 +311,7 @@ private enum LegacyDiscovery {
         entry["version"] = .string(subresourceKind.version)
       }
       entry["kind"] = .string(subresourceKind.kind)
-      entry["verbs"] = .array(subresource.verbs.map(JSONValue.string))
+      entry["verbs"] = .strings(subresource.verbs)
       return .object(entry)
     }
     return [.object(entry)] + parts

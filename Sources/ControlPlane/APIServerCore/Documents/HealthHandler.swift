@@ -112,9 +112,11 @@ enum HealthHandler {
     for check in checks {
       if excluded.contains(check.name) {
         lines += "[+]\(check.name) excluded: ok\n"
+      } else if check.isHealthy {
+        lines += "[+]\(check.name) ok\n"
       } else {
-        lines += reportLine(check)
-        if !check.isHealthy { isHealthy = false }
+        lines += "[-]\(check.name) failed: reason withheld\n"
+        isHealthy = false
       }
     }
     let unknown = excluded.filter { name in !checks.contains { $0.name == name } }
@@ -122,19 +124,13 @@ enum HealthHandler {
       let names = unknown.map { "\"\($0)\"" }.joined(separator: ",")
       lines += "warn: some health checks cannot be excluded: no matches for \(names)\n"
     }
-    var response: APIResponse
-    if isHealthy {
-      let isVerbose = exchange.info.target["verbose"] != nil
-      response = textResponse(.ok, isVerbose ? "\(lines)\(name) check passed\n" : "ok")
-    } else {
-      response = textResponse(.internalServerError, "\(lines)\(name) check failed\n")
-    }
+    let isVerbose = exchange.info.target["verbose"] != nil
+    var response =
+      isHealthy
+      ? textResponse(.ok, isVerbose ? "\(lines)\(name) check passed\n" : "ok")
+      : textResponse(.internalServerError, "\(lines)\(name) check failed\n")
     response.fields.append("x-content-type-options", "nosniff")
     return response
-  }
-
-  private static func reportLine(_ check: Check) -> String {
-    check.isHealthy ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
   }
 
   private static func singleCheckResponse(_ name: String, _ failure: String?) -> APIResponse {
@@ -144,9 +140,7 @@ enum HealthHandler {
 
   private static func textResponse(_ status: StatusCode, _ text: String) -> APIResponse {
     APIResponse(
-      status,
-      [
-        "content-type": "text/plain; charset=utf-8", "cache-control": "no-cache, private",
-      ], body: Bytes(text))
+      status, ["content-type": "text/plain; charset=utf-8", "cache-control": "no-cache, private"],
+      body: Bytes(text))
   }
 }

@@ -11,12 +11,8 @@ enum NonResourceHandler {
   ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get || exchange.info.verb == .head else { throw .pageNotFound }
     switch exchange.info.target.path {
-    case "/":
-      return .respond(
-        APIResponse(.ok, ["content-type": "application/json"], body: rootPaths(serving)))
-    case "/version", "/version/":
-      return .respond(
-        APIResponse(.ok, ["content-type": "application/json"], body: Bytes(version.text())))
+    case "/": return .respond(APIResponse(json: rootPaths(serving)))
+    case "/version", "/version/": return .respond(APIResponse(json: version))
     default:
       if let verdict = HealthHandler.handleRequest(&exchange, serving) { return verdict }
       if let response = try TokenIssuerDiscovery.response(exchange, serving.settings) {
@@ -50,7 +46,7 @@ enum NonResourceHandler {
   #endif
 
   /// Returns the served paths as meta/v1 RootPaths.
-  private static func rootPaths(_ serving: ServerContext) -> Bytes {
+  private static func rootPaths(_ serving: ServerContext) -> JSONValue {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
@@ -60,7 +56,6 @@ enum NonResourceHandler {
       paths += version.group.isEmpty ? ["/api"] : ["/apis", "/apis/\(version.group)"]
       paths.append(version.group.isEmpty ? "/api/\(version.name)" : "/apis/\(version.name)")
     }
-    let texts = Set(paths).sorted().map(JSONValue.string)
-    return Bytes((["paths": .array(texts)] as JSONValue).text())
+    return ["paths": .strings(Set(paths).sorted())]
   }
 }

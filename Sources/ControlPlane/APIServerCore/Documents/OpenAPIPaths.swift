@@ -45,17 +45,14 @@ struct OpenAPIPaths: Sendable {
   }
 
   var types: [String] {
+    let subresources = version.resources.flatMap(\.subresources)
     var kinds = version.resources.map { "\($0.kind.apiVersion)/\($0.kind.name)" }
-    for resource in version.resources {
-      kinds += resource.subresources
-        .filter { Self.connectionParameters($0) == nil }.map(\.kind)
-    }
+    kinds += subresources.filter { Self.connectionParameters($0) == nil }.map(\.kind)
     let own = kinds.compactMap { Self.typeSchema($0)?.name }
     let lists = version.resources.filter { $0.verbs.contains("list") }.compactMap {
       Self.typeSchema("\($0.kind.apiVersion)/\($0.kind.name)List")?.name
     }
-    return own + lists + ["meta.v1.DeleteOptions", "meta.v1.Status", "meta.v1.Patch"]
-      + ["meta.v1.WatchEvent"]
+    return own + lists + ["DeleteOptions", "Status", "Patch", "WatchEvent"].map { "meta.v1.\($0)" }
   }
 
   private static func typeSchema(_ kind: String) -> TypeSchema? {
@@ -172,7 +169,7 @@ struct OpenAPIPaths: Sendable {
     case .v3:
       object["requestBody"] = ["content": contentObject(type, mediaTypes), "required": true]
     case .v2:
-      object["consumes"] = .array(mediaTypes.map(JSONValue.string))
+      object["consumes"] = .strings(mediaTypes)
       let body: JSONValue = [
         "in": "body", "name": "body", "required": true, "schema": schemas.reference(named: type),
       ]
@@ -213,10 +210,7 @@ struct OpenAPIPaths: Sendable {
     _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?,
     isAllNamespaces: Bool
   ) -> String {
-    let verbs = [
-      "get": "read", "update": "replace", "deletecollection": "deletecollection",
-      "create": "create", "patch": "patch", "delete": "delete", "list": "list",
-    ]
+    let verbs = ["get": "read", "update": "replace"]
     let group = tag.split(byte: "_").map { $0.prefix(1).uppercased() + $0.dropFirst() }
       .joined()
     let kind = resource.kind
@@ -280,13 +274,13 @@ struct OpenAPIPaths: Sendable {
 
   /// Converts a parameter to this OpenAPI version. In v3, the type is nested in a schema.
   private func convertedParameter(_ value: JSONValue) -> JSONValue {
-    guard schemas.version == .v3, var object = value.object, let type = object["type"] else {
-      var object = value.object ?? JSONObject()
+    var object = value.object ?? JSONObject()
+    if schemas.version == .v3, let type = object["type"] {
+      object["type"] = nil
+      object["schema"] = ["type": type, "uniqueItems": true]
+    } else {
       object["uniqueItems"] = true
-      return .object(object)
     }
-    object["type"] = nil
-    object["schema"] = ["type": type, "uniqueItems": true]
     return .object(object)
   }
 }

@@ -44,12 +44,7 @@ struct OpenAPISchemas: Sendable {
     }
     switch type.form {
     case .fields: addFields(of: type, to: &object)
-    case .quantity:
-      if version == .v3 {
-        object["oneOf"] = [["type": "string"], ["type": "number"]]
-      } else {
-        object["type"] = "string"
-      }
+    case .quantity where version == .v3: object["oneOf"] = [["type": "string"], ["type": "number"]]
     case .intOrString:
       object["format"] = "int-or-string"
       if version == .v3 {
@@ -57,10 +52,8 @@ struct OpenAPISchemas: Sendable {
       } else {
         object["type"] = "string"
       }
-    case .time, .microTime:
-      object["type"] = "string"
-      object["format"] = "date-time"
-    case .duration: object["type"] = "string"
+    case .time, .microTime: (object["type"], object["format"]) = ("string", "date-time")
+    case .quantity, .duration: object["type"] = "string"
     case .anyObject: object["type"] = "object"
     case .any, .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings: break
     }
@@ -81,7 +74,7 @@ struct OpenAPISchemas: Sendable {
     }
     if !properties.isEmpty { object["properties"] = .object(properties) }
     let required = type.fields.filter(\.isRequired).map(\.name)
-    if !required.isEmpty { object["required"] = .array(required.map(JSONValue.string)) }
+    if !required.isEmpty { object["required"] = .strings(required) }
   }
 
   private func unionExtension(_ union: TypeSchema.Union) -> JSONValue {
@@ -113,7 +106,7 @@ struct OpenAPISchemas: Sendable {
   private func propertySchema(_ field: FieldSchema, of type: TypeSchema) -> JSONValue {
     var object = valueSchema(field.type, isField: true)
     if !field.allowed.isEmpty {
-      let allowed = JSONValue.array(field.allowed.map(JSONValue.string))
+      let allowed = JSONValue.strings(field.allowed)
       switch field.type {
       case .list, .map:
         let inner = object["items"] == nil ? "additionalProperties" : "items"
@@ -134,7 +127,7 @@ struct OpenAPISchemas: Sendable {
     case .set?: object["x-kubernetes-list-type"] = "set"
     case .map(let keys)?:
       object["x-kubernetes-list-type"] = "map"
-      object["x-kubernetes-list-map-keys"] = .array(keys.map(JSONValue.string))
+      object["x-kubernetes-list-map-keys"] = .strings(keys)
     }
     if let isAtomic = field.isAtomic {
       object["x-kubernetes-map-type"] = isAtomic ? "atomic" : "granular"
@@ -177,7 +170,7 @@ struct OpenAPISchemas: Sendable {
     return object
   }
 
-  // MARK: - Closures
+  // MARK: - Referenced types
 
   /// Returns these types and all types that they reference, sorted by name.
   static func transitivelyReferencedTypes(of names: [String]) -> [TypeSchema] {

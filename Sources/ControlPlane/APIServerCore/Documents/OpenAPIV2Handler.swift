@@ -36,16 +36,9 @@ enum OpenAPIV2Handler {
     let own = form == .v2 ? json : protobuf
     let custom = types.customGroups.flatMap(types.definitions)
     let tag = Bytes("\"\(own.hash)-\(CustomResource.hash(of: custom))\"")
-    var fields = HeaderFields()
-    fields.append("content-type", Bytes(type))
-    fields.append("etag", tag)
-    fields.append("vary", "Accept")
-    fields.append("cache-control", "no-cache, private")
-    guard exchange.request.fields["if-none-match"] != tag else {
-      return APIResponse(.notModified, fields)
+    return exchange.conditionalResponse(type, tag: tag, caching: "no-cache, private") {
+      document([own.part] + custom.map { $0.openAPIPart(form) }, form)
     }
-    return APIResponse(
-      .ok, fields, body: document([own.part] + custom.map { $0.openAPIPart(form) }, form))
   }
 
   private static func document(_ parts: [OpenAPIPart], _ form: OpenAPIPart.Format) -> Bytes {

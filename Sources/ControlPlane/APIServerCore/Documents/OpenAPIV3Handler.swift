@@ -41,20 +41,17 @@ enum OpenAPIV3Handler {
   private static func makeResponse(
     _ tag: Bytes, _ exchange: RequestState, isImmutable: Bool, body: () -> Bytes
   ) -> APIResponse {
-    var fields = HeaderFields()
-    fields.append("content-type", "application/json")
-    fields.append("etag", tag)
-    fields.append("vary", "Accept")
-    fields.append("cache-control", isImmutable ? "public, immutable" : "no-cache, private")
+    let caching: Bytes = isImmutable ? "public, immutable" : "no-cache, private"
+    var response = exchange.conditionalResponse(
+      "application/json", tag: tag, caching: caching, body: body)
     if isImmutable {
       // Clients compute the remaining lifetime from the response's date.
-      fields.append("date", exchange.arrived.wall.httpDate)
+      response.fields.append("date", exchange.arrived.wall.httpDate)
       let yearMilliseconds: Int64 = 365 * 86_400_000
       let end = WallTime(milliseconds: exchange.arrived.wall.milliseconds + yearMilliseconds)
-      fields.append("expires", end.httpDate)
+      response.fields.append("expires", end.httpDate)
     }
-    return exchange.request.fields["if-none-match"] == tag
-      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: body())
+    return response
   }
 
   /// The documents by their path after `/openapi/v3/`, such as `api/v1` and `apis/apps/v1`.
@@ -82,12 +79,10 @@ enum OpenAPIV3Handler {
       """)
     JSONValue.object(paths.paths).write(into: &buffer)
     buffer.write(",\"components\":{\"schemas\":{")
-    var isFirst = true
-    for type in OpenAPISchemas.transitivelyReferencedTypes(of: paths.types) {
+    for (index, type) in OpenAPISchemas.transitivelyReferencedTypes(of: paths.types).enumerated() {
       let text = texts[type.name] ?? OpenAPISchemas.v3.schema(type).text()
       texts[type.name] = text
-      buffer.write("\(isFirst ? "" : ",")\"\(OpenAPISchemas.definitionName(type.name))\":\(text)")
-      isFirst = false
+      buffer.write("\(index > 0 ? "," : "")\"\(OpenAPISchemas.definitionName(type.name))\":\(text)")
     }
     buffer.write("}}}")
     return buffer.take()

@@ -19,7 +19,8 @@ enum TokenIssuerDiscovery {
     case configurationPath:
       return makeResponse(openIDConfiguration(exchange.request.authority, settings), "json")
     case keysPath:
-      guard AcceptClause.clauses(exchange.request.fields).contains(where: accepts) else {
+      let clauses = AcceptClause.clauses(exchange.request.fields)
+      guard clauses.contains(where: { $0.acceptsSubtype(keysType) }) else {
         throw APIStatus(
           406, "NotAcceptable",
           "406: Not Acceptable\n\nAvailable representations: application/\(keysType)",
@@ -29,8 +30,6 @@ enum TokenIssuerDiscovery {
     default: return nil
     }
   }
-
-  private static func accepts(_ clause: AcceptClause) -> Bool { clause.acceptsSubtype(keysType) }
 
   /// The key URL uses the authority of the request, because a server may be reachable under many
   /// names.
@@ -45,9 +44,7 @@ enum TokenIssuerDiscovery {
 
   private static func makeResponse(_ body: Bytes, _ type: String) -> APIResponse {
     APIResponse(
-      .ok,
-      [
-        "content-type": Bytes("application/\(type)"), "cache-control": "public, max-age=3600",
-      ], body: body)
+      .ok, ["content-type": Bytes("application/\(type)"), "cache-control": "public, max-age=3600"],
+      body: body)
   }
 }

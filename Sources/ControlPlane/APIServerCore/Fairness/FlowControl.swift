@@ -27,7 +27,7 @@ struct FlowControl: Sendable {
   private var waitingCount = 0
   private var metrics = FlowMetrics()
 
-  enum AdmissionResult: Hashable, Sendable {
+  enum AdmissionResult: Sendable {
     case seated
     case queued
     case rejected

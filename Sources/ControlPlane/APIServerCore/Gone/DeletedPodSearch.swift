@@ -71,7 +71,7 @@ enum DeletedPodSearch {
       throw .badRequest(error.message)
     }
     let clusterWide = requiredPermission(in: "", name: requested.name)
-    if user.isMaster || serving.access.allowReason(user, may: clusterWide) != nil { return query }
+    if serving.access.allows(user, clusterWide) { return query }
     // The namespace may have been replaced since the request was authorized.
     try Authorization.requirePermission(
       user, may: requiredPermission(in: requested.namespace, name: requested.name), serving)

@@ -45,7 +45,7 @@ public struct HistoryRequest: Sendable {
   }
 
   public static func unavailable(_ reason: String) -> APIStatus {
-    APIStatus(503, "ServiceUnavailable", "the history is not available: \(reason)")
+    .serviceUnavailable("the history is not available: \(reason)")
   }
 
   /// Returns nil for any other request.
@@ -57,7 +57,7 @@ public struct HistoryRequest: Sendable {
     }
     let request = HistoryRequest(
       exchange.info.target, user: user.name, view: serving.view, revision: serving.revision
-    ) { [access = serving.access] in user.isMaster || access.allowReason(user, may: $0) != nil }
+    ) { [access = serving.access] in access.allows(user, $0) }
     guard let request else { return nil }
     guard user != .anonymous, request.route != .records || user.isMaster else {
       throw Authorization.forbidden(user, Authorization.attributes(of: exchange.info))

@@ -45,7 +45,4 @@ public struct ProxiedResponse: RelayedResponse {
     return [.complete(response)]
   }
 
-  public func failureResponse(_ reason: String) -> APIResponse {
-    APIStatus(503, "ServiceUnavailable", "error trying to reach service: \(reason)").response
-  }
 }

@@ -44,7 +44,8 @@ public struct ProxyDestination: Equatable, Sendable {
     if kind == .pod {
       let pod = CoreV1.Pod(object)
       guard let address = Self.address(of: pod) else { throw .badRequest("address not allowed") }
-      let defaultPort = Self.firstPort(of: pod) ?? (usesTLS ? 443 : 80)
+      let firstPort = pod.spec.containers.flatMap(\.ports).first.map { Int($0.containerPort) }
+      let defaultPort = firstPort ?? (usesTLS ? 443 : 80)
       guard let port = requestedPort.isEmpty ? defaultPort : Int(requestedPort),
         (1...65_535).contains(port)
       else {
@@ -56,7 +57,7 @@ public struct ProxyDestination: Equatable, Sendable {
       let onHost = HostBackedService.endpoint(of: object, at: name, in: view)
       let found = onHost.map { [$0] } ?? Self.endpoints(of: object, at: name, in: view)
       guard !found.isEmpty else {
-        throw Self.unavailable(
+        throw .serviceUnavailable(
           "no endpoints available for service \(GoStringFormatting.quoted(requested.name))")
       }
       (address, port) = found[random.randomBelow(found.count)]
@@ -71,17 +72,14 @@ public struct ProxyDestination: Equatable, Sendable {
     return address.description
   }
 
-  private static func firstPort(of pod: CoreV1.Pod) -> Int? {
-    pod.spec.containers.flatMap(\.ports).first.map { Int($0.containerPort) }
-  }
-
   /// Resolves a port name or number to the name of the Service's port.
   private static func portName(_ requestedPort: String, of service: StoredObject) throws(APIStatus)
     -> String
   {
     guard let number = Int64(requestedPort) else { return requestedPort }
     guard let port = CoreV1.Service(service).spec.ports.first(where: { $0.port == number }) else {
-      throw unavailable("no service port \(number) found for service \"\(service.meta.name)\"")
+      throw .serviceUnavailable(
+        "no service port \(number) found for service \"\(service.meta.name)\"")
     }
     return port.name
   }
@@ -110,7 +108,4 @@ public struct ProxyDestination: Equatable, Sendable {
     return found
   }
 
-  private static func unavailable(_ message: String) -> APIStatus {
-    APIStatus(503, "ServiceUnavailable", message)
-  }
 }

@@ -37,12 +37,8 @@ struct AcceptClause: Equatable, Sendable {
       return [AcceptClause(type: "*", subtype: "*", parameters: [], quality: 1000)]
     }
     return clauses.enumerated().sorted { left, right in
-      let (first, second) = (left.element, right.element)
-      if first.quality != second.quality { return first.quality > second.quality }
-      if first.wildcardCount != second.wildcardCount {
-        return first.wildcardCount < second.wildcardCount
-      }
-      return left.offset < right.offset
+      (-left.element.quality, left.element.wildcardCount, left.offset)
+        < (-right.element.quality, right.element.wildcardCount, right.offset)
     }.map(\.element)
   }
 

@@ -30,7 +30,10 @@ enum ComponentStatuses {
     let components: [Component]
     switch exchange.lastResult {
     case .range(let response): components = self.components(response)
-    case .storeFailed(let reason): components = self.components(storeError: reason)
+    case .storeFailed(let reason):
+      // Every component gets the store's error, although some may be healthy.
+      let names = ["scheduler", "controller-manager", "etcd-0"]
+      components = names.map { Component(name: $0, failure: reason) }
     case .compacted, .shell, .committed, nil:
       exchange.probesStore = true
       var request = RangeRequest(prefix: KeyCollection.candidates.prefix)
@@ -77,10 +80,6 @@ enum ComponentStatuses {
     ]
   }
 
-  /// Reports the store's error for every component, although some may be healthy.
-  private static func components(storeError reason: String) -> [Component] {
-    ["scheduler", "controller-manager", "etcd-0"].map { Component(name: $0, failure: reason) }
-  }
 }
 
 extension ComponentStatuses.Component {

@@ -19,11 +19,8 @@ struct ContinueToken: Equatable, Sendable {
   }
 
   init?(_ text: String) {
-    guard let bytes = Self.decodeBase64URL(text) else { return nil }
-    guard
-      let json = try? JSONValue(parsing: bytes, options: JSONOptions(limitsCombiningMarks: true))
-    else { return nil }
-    guard json["v"]?.string == Self.version, let revision = json["rv"]?.int64,
+    guard let bytes = Self.decodeBase64URL(text), let json = try? JSONValue(untrusted: bytes),
+      json["v"]?.string == Self.version, let revision = json["rv"]?.int64,
       let last = json["after"]?.string, revision == -1 || revision > 0, Self.isValidPosition(last)
     else { return nil }
     self.revision = revision > 0 ? revision : nil

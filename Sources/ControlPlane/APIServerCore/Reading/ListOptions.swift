@@ -56,7 +56,7 @@ struct ListOptions: Equatable, Sendable {
   private static func validateQuery(_ target: APIRequestTarget, isWatch: Bool) throws(APIStatus) {
     let match = target["resourceVersionMatch"] ?? ""
     var errors: [FieldError] = []
-    func addForbiddenError(_ path: String, _ detail: String) {
+    func forbid(_ detail: String, at path: String = "resourceVersionMatch") {
       errors.append(FieldError(path: path, type: .forbidden, detail: detail))
     }
     func addUnsupportedError(_ values: String) {
@@ -67,44 +67,32 @@ struct ListOptions: Equatable, Sendable {
     }
     let sendsInitialEvents = target["sendInitialEvents"] != nil
     let isContinued = target["continue"]?.isEmpty == false
-    if isWatch {
-      if sendsInitialEvents, match != ResourceVersionMatch.notOlderThan.rawValue {
-        addForbiddenError(
-          "resourceVersionMatch",
-          "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
+    if isWatch, sendsInitialEvents, match != ResourceVersionMatch.notOlderThan.rawValue {
+      forbid("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
+    }
+    if isWatch, !match.isEmpty {
+      if !sendsInitialEvents {
+        forbid("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided")
       }
-      if !match.isEmpty {
-        if !sendsInitialEvents {
-          addForbiddenError(
-            "resourceVersionMatch",
-            "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided")
-        }
-        if match != ResourceVersionMatch.notOlderThan.rawValue {
-          addUnsupportedError("\"NotOlderThan\"")
-        }
-        if isContinued { addForbiddenError("resourceVersionMatch", continued) }
+      if match != ResourceVersionMatch.notOlderThan.rawValue {
+        addUnsupportedError("\"NotOlderThan\"")
       }
-    } else {
-      if !match.isEmpty {
-        let revision = target["resourceVersion"] ?? ""
-        if revision.isEmpty {
-          addForbiddenError(
-            "resourceVersionMatch",
-            "resourceVersionMatch is forbidden unless resourceVersion is provided")
-        }
-        if isContinued { addForbiddenError("resourceVersionMatch", continued) }
-        if ResourceVersionMatch(rawValue: match) == nil {
-          addUnsupportedError("\"\", \"Exact\", \"NotOlderThan\"")
-        }
-        if match == ResourceVersionMatch.exact.rawValue, revision == "0" {
-          addForbiddenError(
-            "resourceVersionMatch",
-            "resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"")
-        }
+      if isContinued { forbid(continued) }
+    } else if !match.isEmpty {
+      let revision = target["resourceVersion"] ?? ""
+      if revision.isEmpty {
+        forbid("resourceVersionMatch is forbidden unless resourceVersion is provided")
       }
-      if sendsInitialEvents {
-        addForbiddenError("sendInitialEvents", "sendInitialEvents is forbidden for list")
+      if isContinued { forbid(continued) }
+      if ResourceVersionMatch(rawValue: match) == nil {
+        addUnsupportedError("\"\", \"Exact\", \"NotOlderThan\"")
       }
+      if match == ResourceVersionMatch.exact.rawValue, revision == "0" {
+        forbid("resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"")
+      }
+    }
+    if !isWatch, sendsInitialEvents {
+      forbid("sendInitialEvents is forbidden for list", at: "sendInitialEvents")
     }
     if !errors.isEmpty { throw .invalidOptions("ListOptions", errors) }
   }

@@ -54,13 +54,11 @@ enum ReadHandler {
     _ key: ObjectKey, as version: Kind, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let aspect = try aspect(exchange.info)
-    let representation: ResponseFormat
-    if let known = exchange.representation {
-      representation = known
-    } else {
-      representation = try ResponseFormat(exchange, of: .object)
-      exchange.representation = representation
-    }
+    let representation =
+      if let known = exchange.representation { known } else {
+        try ResponseFormat(exchange, of: .object)
+      }
+    exchange.representation = representation
     let state: ObjectState?
     switch try RequestedRevision(exchange.info.target["resourceVersion"] ?? "", isWatch: false) {
     case .latest:
@@ -91,13 +89,11 @@ enum ReadHandler {
       // This result came from the store, so a retry with a fresher view is pointless.
       return .respond(APIStatus(.notFound(key.kind, name: key.name)).response)
     }
+    let (kind, now) = (aspect == .scale ? Scale.kind : version, serving.now)
     guard let custom = version.custom else {
-      return .respond(
-        representation.response(
-          .ok, responseState(state, as: aspect, serving),
-          as: aspect == .scale ? Scale.kind : version, now: serving.now))
+      let shown = responseState(state, as: aspect, serving)
+      return .respond(representation.response(.ok, shown, as: kind, now: now))
     }
-    let now = serving.now
     guard aspect == .scale || custom.definition.webhook != nil else {
       return .respond(representation.response(.ok, state, as: version, now: now))
     }
@@ -105,8 +101,7 @@ enum ReadHandler {
       states throws(APIStatus) in
       let state =
         aspect == .scale ? try Scale.scaleState(of: states[0], custom, version) : states[0]
-      return .respond(
-        representation.response(.ok, state, as: aspect == .scale ? Scale.kind : version, now: now))
+      return .respond(representation.response(.ok, state, as: kind, now: now))
     }
   }
 

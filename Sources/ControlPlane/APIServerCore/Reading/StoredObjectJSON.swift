@@ -25,7 +25,7 @@ struct StoredObjectJSON {
 
   /// Fails if the text cannot be copied, because it has no metadata or has its own resourceVersion.
   init?(_ value: Bytes) {
-    var scanner = StoredJSONScanner(value.array)
+    var scanner = StoredJSONScanner(text: value.array)
     guard scanner.consumeByte(UInt8(ascii: "{")) else { return nil }
     var metadata: Range<Int>?
     var found = 0
@@ -116,10 +116,6 @@ private struct StoredJSONScanner {
 
   let text: [UInt8]
   var offset = 0
-
-  init(_ text: [UInt8]) {
-    self.text = text
-  }
 
   mutating func skipSpace() {
     while offset < text.count, text[offset] <= 0x20 { offset += 1 }

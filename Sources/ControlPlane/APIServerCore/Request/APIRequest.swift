@@ -24,7 +24,8 @@ public struct APIRequest: Sendable {
   public var body: Bytes
   /// The client's verified certificate, or nil if it presented none.
   public var certificate: ClientCertificate?
-  public var address: String
+  /// The client's IP address.
+  public var address = ""
   /// The host and port that the client used to reach this server, or empty if it sent none.
   public var authority = ""
 
@@ -36,7 +37,6 @@ public struct APIRequest: Sendable {
     info = RequestInfo(method: method, target: target)
     self.fields = fields
     self.body = body
-    address = ""
   }
 }
 

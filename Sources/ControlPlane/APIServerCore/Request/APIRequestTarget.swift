@@ -61,5 +61,12 @@ public struct APIRequestTarget: Equatable, Sendable {
     self[name].map { $0 != "0" && $0.lowercased() != "false" }
   }
 
+  /// Returns an integer query parameter, or nil if it is absent. Throws 400 if it is invalid.
+  func integerParameter(_ name: String) throws(APIStatus) -> Int64? {
+    guard let text = self[name] else { return nil }
+    if let number = Int64(text) { return number }
+    throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
+  }
+
   public func values(of name: String) -> [String] { query.values(of: name) }
 }

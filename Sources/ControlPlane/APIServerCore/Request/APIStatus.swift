@@ -83,6 +83,10 @@ extension APIStatus {
     return status
   }
 
+  static func serviceUnavailable(_ message: String) -> APIStatus {
+    APIStatus(503, "ServiceUnavailable", message)
+  }
+
   public static func timeout(_ message: String) -> APIStatus {
     APIStatus(504, "Timeout", "Timeout: \(message)", Details())
   }
@@ -110,8 +114,7 @@ extension APIStatus {
       ]
       return APIResponse(status, fields, body: Bytes(message + "\n"))
     }
-    var fields = HeaderFields()
-    fields.append("content-type", "application/json")
+    var fields: HeaderFields = ["content-type": "application/json"]
     if let seconds = details?.retryAfterSeconds, seconds > 0 {
       fields.append("retry-after", Bytes(String(seconds)))
     }

@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import ReconcilerKit
 import Registry
 
 /// Handles SubjectAccessReview and its variants (authorization/v1).
@@ -21,9 +22,8 @@ enum AccessReviewHandler {
       try checkNamespace(object, exchange)
       errors += localReviewErrors(spec, exchange.info.resource?.namespace ?? "")
     }
-    guard errors.isEmpty else { throw ReviewHandler.invalidReviewError(review, errors) }
-    let attributes = attributes(spec)
-    let reason = allowReason(user ?? subject(spec), may: attributes, serving)
+    guard errors.isEmpty else { throw APIStatus(.invalid(review.kind, name: "", errors)) }
+    let reason = allowReason(user ?? subject(spec), may: attributes(spec), serving)
     guard reason != nil || exchange.isFresh else { return .refresh }
     document.status = .init { ($0.allowed, $0.reason) = (reason != nil, reason ?? "") }
     return try ReviewHandler.respond(document.json, exchange)
@@ -126,10 +126,9 @@ enum RulesReview {
     let namespace = object["spec"]?["namespace"]?.string ?? ""
     guard !namespace.isEmpty else { throw .badRequest("no namespace on request") }
     guard exchange.isFresh else { return .refresh }
-    let rules = serving.access.rules(of: user, in: namespace)
     var resources: [JSONValue] = []
     var paths: [JSONValue] = []
-    for rule in rules {
+    for rule in serving.access.rules(of: user, in: namespace) {
       if !rule.resources.isEmpty {
         var rule = rule
         rule.paths = []

@@ -61,11 +61,6 @@ enum ReviewHandler {
     return .respond(representation.response(.created, document: object))
   }
 
-  static func invalidReviewError(_ review: ReviewType, _ errors: [FieldError], name: String = "")
-    -> APIStatus
-  {
-    APIStatus(.invalid(review.kind, name: name, errors))
-  }
 }
 
 /// The type of a review request.
@@ -102,29 +97,19 @@ enum ReviewType: Hashable, Sendable {
 
   /// The kind in request bodies.
   var kind: Kind {
-    switch self {
-    case .access: Self.authorizationKind("SubjectAccessReview")
-    case .localAccess: Self.authorizationKind("LocalSubjectAccessReview", isNamespaced: true)
-    case .selfAccess: Self.authorizationKind("SelfSubjectAccessReview")
-    case .selfRules: Self.authorizationKind("SelfSubjectRulesReview")
-    case .selfUser: Self.authenticationKind("SelfSubjectReview")
-    case .token: Self.authenticationKind("TokenReview")
-    case .tokenRequest: Self.authenticationKind("TokenRequest", isNamespaced: true)
-    }
-  }
-
-  private static func authorizationKind(_ name: String, isNamespaced: Bool = false) -> Kind {
-    makeKind("authorization.k8s.io", name, isNamespaced)
-  }
-
-  private static func authenticationKind(_ name: String, isNamespaced: Bool = false) -> Kind {
-    makeKind("authentication.k8s.io", name, isNamespaced)
-  }
-
-  private static func makeKind(_ group: String, _ name: String, _ isNamespaced: Bool) -> Kind {
-    Kind(
+    let (group, name) =
+      switch self {
+      case .access: ("authorization.k8s.io", "SubjectAccessReview")
+      case .localAccess: ("authorization.k8s.io", "LocalSubjectAccessReview")
+      case .selfAccess: ("authorization.k8s.io", "SelfSubjectAccessReview")
+      case .selfRules: ("authorization.k8s.io", "SelfSubjectRulesReview")
+      case .selfUser: ("authentication.k8s.io", "SelfSubjectReview")
+      case .token: ("authentication.k8s.io", "TokenReview")
+      case .tokenRequest: ("authentication.k8s.io", "TokenRequest")
+      }
+    return Kind(
       group: group, version: "v1", name: name, plural: name.lowercased() + "s",
-      isNamespaced: isNamespaced)
+      isNamespaced: self == .localAccess || self == .tokenRequest)
   }
 }
 

@@ -32,10 +32,7 @@ enum TokenRequestHandler {
     try checkIdentity(request.metadata, requested)
     let spec = defaultedSpec(request, serving.settings)
     let seconds = spec.expirationSeconds ?? secondsDefault
-    let errors = expirationErrors(seconds)
-    guard errors.isEmpty else {
-      throw ReviewHandler.invalidReviewError(.tokenRequest, errors, name: requested.name)
-    }
+    try checkExpiration(seconds, name: requested.name)
     let now = serving.now.milliseconds / 1000
     var claims = ServiceAccountClaims(
       issuer: serving.settings.issuer, audiences: spec.audiences, from: now, until: now + seconds,
@@ -50,7 +47,7 @@ enum TokenRequestHandler {
           plural: audience, namespace: requested.namespace, name: requested.name)
         let attributes = AccessAttributes(
           verb: "request-serviceaccounts-token-audience", .resource(resource))
-        return serving.access.allowReason(user, may: attributes) != nil
+        return serving.access.allows(user, attributes)
       }
     }
     return .callShell(.sign(claims: claims.bytes))
@@ -66,19 +63,13 @@ enum TokenRequestHandler {
     return spec
   }
 
-  private static func expirationErrors(_ seconds: Int64) -> [FieldError] {
-    let detail: String
-    if seconds < secondsMin {
-      detail = "may not specify a duration less than 10 minutes"
-    } else if seconds > secondsMax {
-      detail = "may not specify a duration larger than 2^32 seconds"
-    } else {
-      return []
-    }
-    return [
-      FieldError(
-        path: "spec.expirationSeconds", type: .invalid, value: String(seconds), detail: detail)
-    ]
+  private static func checkExpiration(_ seconds: Int64, name: String) throws(APIStatus) {
+    if (secondsMin...secondsMax).contains(seconds) { return }
+    let limit = seconds < secondsMin ? "less than 10 minutes" : "larger than 2^32 seconds"
+    let error = FieldError(
+      path: "spec.expirationSeconds", type: .invalid, value: String(seconds),
+      detail: "may not specify a duration \(limit)")
+    throw APIStatus(.invalid(ReviewType.tokenRequest.kind, name: name, [error]))
   }
 
   private static func checkIdentity(
@@ -146,10 +137,7 @@ enum TokenRequestHandler {
     of pod: StoredObject, _ view: ClusterView
   ) -> ServiceAccountClaims.ObjectReference? {
     guard let name = pod.pod?.node, !name.isEmpty else { return nil }
-    guard let node = view[ObjectKey(.node, name: name)] else {
-      return ServiceAccountClaims.ObjectReference(name: name, uid: "")
-    }
-    return ServiceAccountClaims.ObjectReference(node)
+    return view[ObjectKey(.node, name: name)].map { .init($0) } ?? .init(name: name, uid: "")
   }
 
   // MARK: - Responses

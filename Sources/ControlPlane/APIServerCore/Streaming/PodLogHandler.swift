@@ -48,9 +48,9 @@ extension PodLogHandler {
 
     init(_ target: APIRequestTarget, pod: String) throws(APIStatus) {
       container = target["container"] ?? ""
-      let tail = try Self.integerParameter("tailLines", target)
-      let limit = try Self.integerParameter("limitBytes", target)
-      let seconds = try Self.integerParameter("sinceSeconds", target)
+      let tail = try target.integerParameter("tailLines")
+      let limit = try target.integerParameter("limitBytes")
+      let seconds = try target.integerParameter("sinceSeconds")
       let time = try Self.parseSinceTime(target)
       let errors = Self.validationErrors(tail, limit, seconds, hasTime: time != nil)
       if !errors.isEmpty { throw Self.invalidOptionsError(errors, pod) }
@@ -63,16 +63,6 @@ extension PodLogHandler {
       for (name, value) in numbers { if let value { pairs.append("\(name)=\(value)") } }
       if let time { pairs.append("sinceTime=\(time.rfc3339Micro)") }
       if !pairs.isEmpty { query = "?" + pairs.joined(separator: "&") }
-    }
-
-    private static func integerParameter(
-      _ name: String, _ target: APIRequestTarget
-    ) throws(APIStatus) -> Int64? {
-      guard let text = target[name] else { return nil }
-      guard let number = Int64(text) else {
-        throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
-      }
-      return number
     }
 
     private static func parseSinceTime(_ target: APIRequestTarget) throws(APIStatus) -> WallTime? {

@@ -14,6 +14,12 @@ public protocol RelayedResponse: Sendable {
   func failureResponse(_ reason: String) -> APIResponse
 }
 
+extension RelayedResponse {
+  public func failureResponse(_ reason: String) -> APIResponse {
+    APIStatus.serviceUnavailable("error trying to reach service: \(reason)").response
+  }
+}
+
 /// A complete response, or one part of a streamed response.
 public enum ResponsePart: Equatable, Sendable {
   case complete(APIResponse)

@@ -3,21 +3,17 @@ import Base
 /// Tracks the responses whose clients have stopped reading, with a deadline for each, so that their
 /// data is not held forever.
 struct StalledResponses: Sendable {
-  private struct Deadline: Sendable {
-    let at: Instant
-    let id: RequestID
-  }
 
   private var deadlines: [RequestID: Instant] = [:]
   /// The deadlines in order, including those of responses that have since resumed.
-  private var queue = Deque<Deadline>()
+  private var queue = Deque<(id: RequestID, at: Instant)>()
 
   var nextDue: Instant? { queue.first?.at }
 
   /// `until` must not be earlier than in any previous call.
   mutating func markStalled(_ id: RequestID, until: Instant) {
     deadlines[id] = until
-    queue.append(Deadline(at: until, id: id))
+    queue.append((id, until))
   }
 
   mutating func stopTracking(_ id: RequestID) { deadlines[id] = nil }

@@ -31,27 +31,19 @@ extension ReadHandler {
     _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let representation = try ResponseFormat(exchange, of: .watch)
-    let start: WatchPlan.Start
-    switch (options.sendsInitialEvents, options.revision) {
-    case (true, .at(let revision)):
+    switch options.revision {
+    case .at(let revision) where options.sendsInitialEvents == true:
       if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
-      start = .objects(marksEnd: options.allowsBookmarks)
-    case (true, .latest), (nil, .latest):
-      guard exchange.isFresh else { return .refresh }
-      start = .objects(marksEnd: options.sendsInitialEvents == true && options.allowsBookmarks)
-    case (true, .any), (nil, .any):
-      guard serving.isReady else { return .refresh }
-      start = .objects(marksEnd: options.sendsInitialEvents == true && options.allowsBookmarks)
-    case (false, .latest):
-      guard exchange.isFresh else { return .refresh }
-      start = .now
-    case (false, .any):
-      guard serving.isReady else { return .refresh }
-      start = .now
-    case (false, .at(let revision)), (nil, .at(let revision)):
-      guard serving.isReady else { return .refresh }
-      start = .after(revision)
+    case .latest: guard exchange.isFresh else { return .refresh }
+    case .any, .at: guard serving.isReady else { return .refresh }
     }
+    let start: WatchPlan.Start =
+      switch (options.sendsInitialEvents, options.revision) {
+      case (true, _): .objects(marksEnd: options.allowsBookmarks)
+      case (_, .at(let revision)): .after(revision)
+      case (false, _): .now
+      case (nil, _): .objects(marksEnd: false)
+      }
     let jitter = Int64(exchange.id.number &* 2_654_435_761 % UInt64(lifetimeSecondsMin))
     let requestedSeconds = options.timeoutSeconds.flatMap { $0 > 0 ? $0 : nil }
     let seconds = min(requestedSeconds ?? lifetimeSecondsMin + jitter, lifetimeSecondsMax)

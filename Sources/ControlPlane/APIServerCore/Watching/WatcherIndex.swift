@@ -5,16 +5,11 @@ import Objects
 struct WatcherIndex: Sendable {
   /// Watch slots, sorted by request ID.
   private struct SlotList: Sendable {
-    private(set) var items: [Item] = []
-
-    struct Item: Sendable {
-      let id: RequestID
-      let slot: Int
-    }
+    private(set) var items: [(id: RequestID, slot: Int)] = []
 
     mutating func insert(_ id: RequestID, _ slot: Int) {
       let position = items.lastIndex { $0.id < id }.map { $0 + 1 } ?? 0
-      items.insert(Item(id: id, slot: slot), at: position)
+      items.insert((id, slot), at: position)
     }
 
     mutating func remove(_ id: RequestID) { items.removeAll { $0.id == id } }
@@ -45,8 +40,7 @@ struct WatcherIndex: Sendable {
     guard let kind = kinds[key.kind] else { return [] }
     var slots: [Int] = []
     func appendSlots(_ names: NamespaceAndName) {
-      guard let found = kind[names] else { return }
-      slots += found.items.map(\.slot)
+      if let found = kind[names] { slots += found.items.map(\.slot) }
     }
     appendSlots(NamespaceAndName())
     if !key.namespace.isEmpty { appendSlots(NamespaceAndName(namespace: key.namespace)) }

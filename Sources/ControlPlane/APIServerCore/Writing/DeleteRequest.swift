@@ -49,7 +49,7 @@ struct DeleteRequest: Equatable, Sendable {
     } else if let orphans {
       options.propagation = orphans ? .orphan : .background
     }
-    guard errors.isEmpty else { throw WriteOptions.invalidOptionsError("DeleteOptions", errors) }
+    guard errors.isEmpty else { throw .invalidOptions("DeleteOptions", errors) }
   }
 
   /// Returns the options for one object. If neither the options nor the object specify a
@@ -87,12 +87,7 @@ struct DeleteRequest: Equatable, Sendable {
   {
     var options = MetaV1.DeleteOptions.empty
     options.dryRun = target.values(of: "dryRun")
-    if let text = target["gracePeriodSeconds"] {
-      guard let seconds = Int64(text) else {
-        throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
-      }
-      options.gracePeriodSeconds = seconds
-    }
+    options.gracePeriodSeconds = try target.integerParameter("gracePeriodSeconds")
     options.propagationPolicy = target["propagationPolicy"]
     options.orphanDependents = target.booleanParameter("orphanDependents")
     return options

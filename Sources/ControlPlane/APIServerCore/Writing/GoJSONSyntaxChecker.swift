@@ -1,4 +1,5 @@
 import Base
+import JSON
 
 /// Reproduces the syntax error messages of Go's encoding/json (scanner.go), because users search
 /// for them.
@@ -21,10 +22,6 @@ struct GoJSONSyntaxChecker {
     } catch {
       return error.text
     }
-  }
-
-  private init(text: [UInt8]) {
-    self.text = text
   }
 
   // MARK: - Structure
@@ -173,21 +170,22 @@ struct GoJSONSyntaxChecker {
 
   /// Returns an error that quotes the byte as Go does.
   private func invalidCharacterError(_ byte: UInt8, _ context: String) -> Failure {
-    let character: String
-    switch byte {
-    case UInt8(ascii: "'"): character = #"\'"#
-    case UInt8(ascii: "\\"): character = #"\\"#
-    case 0x07: character = #"\a"#
-    case 0x08: character = #"\b"#
-    case 0x09: character = #"\t"#
-    case 0x0A: character = #"\n"#
-    case 0x0B: character = #"\v"#
-    case 0x0C: character = #"\f"#
-    case 0x0D: character = #"\r"#
-    case 0..<0x20, 0x7F: character = "\\x" + Hex.encode(Bytes([byte]))
-    case 0x80..<0xA1, 0xAD: character = "\\u00" + Hex.encode(Bytes([byte]))
-    default: character = String(Character(Unicode.Scalar(byte)))
-    }
+    let character =
+      switch byte {
+      case UInt8(ascii: "'"): #"\'"#
+      case UInt8(ascii: "\\"): #"\\"#
+      case 0x07...0x0D: "\\\(Array("abtnvfr")[Int(byte) - 0x07])"
+      case 0..<0x20, 0x7F: "\\x" + Hex.encode(Bytes([byte]))
+      case 0x80..<0xA1, 0xAD: "\\u00" + Hex.encode(Bytes([byte]))
+      default: String(Character(Unicode.Scalar(byte)))
+      }
     return Failure(text: "invalid character '\(character)' \(context)")
+  }
+}
+
+extension JSONError {
+  /// Returns Go's message for the invalid JSON `body`, or this error's if Go would accept the text.
+  func goMessage(in body: Bytes) -> String {
+    GoJSONSyntaxChecker.errorMessage(of: body) ?? "\(self)"
   }
 }

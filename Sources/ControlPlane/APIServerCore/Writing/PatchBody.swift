@@ -12,19 +12,16 @@ enum PatchBody: Equatable, Sendable {
   static let apply = "application/apply-patch+yaml"
 
   init(_ request: APIRequest) throws(APIStatus) {
-    let type = BodyFormat.mediaType(in: request.fields) ?? ""
-    switch type {
+    switch BodyFormat.mediaType(in: request.fields) {
     case "application/json-patch+json":
       self = .json(
         try Self.parseJSONPatch(request.body),
         strictErrors: StrictFieldChecker.errors(in: request.body, as: .patch))
     case "application/merge-patch+json":
-      var strictErrors: [String] = []
-      let patch = try Self.parseObject(request.body, "error decoding patch: ", &strictErrors)
+      let (patch, strictErrors) = try Self.parseObject(request.body, "error decoding patch: ")
       self = .merge(patch, strictErrors: strictErrors)
     case "application/strategic-merge-patch+json":
-      var strictErrors: [String] = []
-      let patch = try Self.parseObject(request.body, "", &strictErrors)
+      let (patch, strictErrors) = try Self.parseObject(request.body, "")
       self = .strategic(patch, strictErrors: strictErrors)
     default: throw Self.unsupported
     }
@@ -40,7 +37,7 @@ enum PatchBody: Equatable, Sendable {
     do throws(JSONError) {
       document = try JSONValue(parsing: body, duplicates: &duplicates)
     } catch {
-      throw .badRequest("error decoding patch: \(GoJSONErrorMessages.message(of: error, in: body))")
+      throw .badRequest("error decoding patch: \(error.goMessage(in: body))")
     }
     do throws(JSONPatchError) {
       return try JSONPatch(document)
@@ -61,22 +58,21 @@ enum PatchBody: Equatable, Sendable {
   }
 
   private static func parseObject(
-    _ body: Bytes, _ prefix: String, _ strictErrors: inout [String]
-  ) throws(APIStatus) -> JSONObject {
+    _ body: Bytes, _ prefix: String
+  ) throws(APIStatus) -> (JSONObject, strictErrors: [String]) {
     let value: JSONValue
     var duplicates: [String] = []
     do throws(JSONError) {
       value = try JSONValue(parsing: body, duplicates: &duplicates)
     } catch {
-      throw .badRequest(prefix + GoJSONErrorMessages.message(of: error, in: body))
+      throw .badRequest(prefix + error.goMessage(in: body))
     }
     guard let object = value.object else {
       throw .badRequest(
         "\(prefix)json: cannot unmarshal \(value.goKind) "
           + "into Go value of type map[string]interface {}")
     }
-    if !duplicates.isEmpty { strictErrors = StrictFieldChecker.errors(in: body, as: .free) }
-    return object
+    return (object, duplicates.isEmpty ? [] : StrictFieldChecker.errors(in: body, as: .free))
   }
 
   /// The error for a JSON patch that cannot be applied. It gives no reason.

@@ -42,7 +42,7 @@ extension WriteRequest {
     return commitAction(exchange, transaction, isDryRun: options.isDryRun)
   }
 
-  /// Decodes the body of an action, which must name the same pod as the path.
+  /// Decodes a Binding or an Eviction, which must name the same pod as the path.
   private func decodeAction(
     _ kind: Kind, _ exchange: inout RequestState, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {

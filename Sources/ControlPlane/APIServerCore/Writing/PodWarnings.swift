@@ -111,24 +111,20 @@ struct PodWarnings {
   ]
 
   private var deprecatedAnnotations: [String] {
-    Self.deprecatedAnnotations.compactMap {
-      deprecatedAnnotationWarning($0.0, since: $0.1, field: $0.2)
-    }
+    Self.deprecatedAnnotations.flatMap { annotationWarnings($0.0, since: $0.1, field: $0.2) }
   }
 
-  private func deprecatedAnnotationWarning(_ name: String, since version: String, field: String)
-    -> String?
+  private func annotationWarnings(_ name: String, since version: String, field: String) -> [String]
   {
-    guard annotations[name] != nil else { return nil }
-    return "\(metadata).annotations[\(name)]: non-functional in \(version); "
-      + "use the \"\(field)\" field instead"
+    guard annotations[name] != nil else { return [] }
+    let advice = "use the \"\(field)\" field instead"
+    return ["\(metadata).annotations[\(name)]: non-functional in \(version); \(advice)"]
   }
 
   private var podProfile: [String] {
     guard spec.securityContext?.seccompProfile == nil else { return [] }
     let name = "seccomp.security.alpha.kubernetes.io/pod"
-    return [deprecatedAnnotationWarning(name, since: "v1.27+", field: "seccompProfile")].compactMap
-    { $0 }
+    return annotationWarnings(name, since: "v1.27+", field: "seccompProfile")
   }
 
   func securityProfileWarnings(of container: CoreV1.Container) -> [String] {
@@ -136,10 +132,7 @@ struct PodWarnings {
     var warnings: [String] = []
     if context?.seccompProfile == nil {
       let seccomp = "container.seccomp.security.alpha.kubernetes.io/\(name)"
-      warnings += [deprecatedAnnotationWarning(seccomp, since: "v1.27+", field: "seccompProfile")]
-        .compactMap {
-          $0
-        }
+      warnings += annotationWarnings(seccomp, since: "v1.27+", field: "seccompProfile")
     }
     let appArmor = AppArmorAnnotation.prefix + name
     if annotations[appArmor] != nil, context?.appArmorProfile == nil,

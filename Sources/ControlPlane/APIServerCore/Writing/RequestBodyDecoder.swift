@@ -23,7 +23,7 @@ struct RequestBodyDecoder {
   /// The decoded object, without unknown fields and nulls.
   struct DecodedObject: Equatable, Sendable {
     var object: JSONObject
-    var warnings: [String]
+    var warnings: [String] = []
   }
 
   static func checkLength(_ body: Bytes) throws(APIStatus) {
@@ -69,8 +69,7 @@ struct RequestBodyDecoder {
       value = try JSONValue(parsing: body, duplicates: &duplicates)
     } catch {
       throw unrecognizedObjectError(
-        "couldn't get version/kind; json parse error: \(GoJSONErrorMessages.message(of: error, in: body))",
-        body)
+        "couldn't get version/kind; json parse error: \(error.goMessage(in: body))", body)
     }
     found.hasDuplicateMember = !duplicates.isEmpty
     return try self.requireObject(value, body)
@@ -140,15 +139,17 @@ struct RequestBodyDecoder {
         "no kind \"\(name)\" is registered for version \"\(apiVersion)\" "
           + "in scheme \"pkg/api/legacyscheme/scheme.go:30\"")
     }
-    if other.kind.name == kind.name {
-      return .badRequest(
-        "the API version in the data (\(apiVersion)) does not match the expected API version "
-          + "(\(kind.apiVersion))")
-    }
+    if other.kind.name == kind.name { return versionMismatchError(apiVersion) }
     return decodeError(
       name, version,
       "converting (\(version).\(name)) to (\(Self.goPackage(kind)).\(kind.name)): unknown conversion"
     )
+  }
+
+  private func versionMismatchError(_ apiVersion: String) -> APIStatus {
+    .badRequest(
+      "the API version in the data (\(apiVersion)) does not match the expected API version "
+        + "(\(kind.apiVersion))")
   }
 
   /// Go's package of a group's internal types.
@@ -167,8 +168,7 @@ struct RequestBodyDecoder {
     do throws(SchemaProblem) { normalized = try NormalizedObject(object, type) } catch {
       throw decodeError(kind.name, kind.version, error.kubernetesText)
     }
-    let decoded = DecodedObject(object: normalized.object, warnings: [])
-    guard validation != .ignore else { return decoded }
+    guard validation != .ignore else { return DecodedObject(object: normalized.object) }
     var strictErrors: [String] = []
     if found.hasDuplicateMember || !normalized.unknownFields.isEmpty {
       strictErrors =
@@ -187,11 +187,7 @@ struct RequestBodyDecoder {
       throw unrecognizedObjectError("Object 'Kind' is missing in '\(body.text)'", body)
     }
     let apiVersion = object["apiVersion"]?.string ?? ""
-    guard apiVersion == kind.apiVersion else {
-      throw .badRequest(
-        "the API version in the data (\(apiVersion)) does not match the expected API version "
-          + "(\(kind.apiVersion))")
-    }
+    guard apiVersion == kind.apiVersion else { throw versionMismatchError(apiVersion) }
     let normalized: NormalizedObject
     do throws(UndecodableMetadataError) {
       normalized = try NormalizedObject(object, custom)
@@ -199,9 +195,7 @@ struct RequestBodyDecoder {
       throw decodeError(kind.name, kind.version, error.text)
     }
     try normalized.checkKind(is: kind)
-    guard validation != .ignore else {
-      return DecodedObject(object: normalized.object, warnings: [])
-    }
+    guard validation != .ignore else { return DecodedObject(object: normalized.object) }
     let repeated =
       found.hasDuplicateMember && isJSON ? StrictFieldChecker.errors(in: body, as: .free) : []
     return try applyFieldValidation(normalized.object, repeated + normalized.strictErrors, found)
@@ -215,7 +209,7 @@ struct RequestBodyDecoder {
       return DecodedObject(object: object, warnings: found.repeatedKeys.lines + strictErrors)
     }
     let strictErrors = (found.repeatedKeys.error.map { [$0] } ?? []) + strictErrors
-    guard !strictErrors.isEmpty else { return DecodedObject(object: object, warnings: []) }
+    guard !strictErrors.isEmpty else { return DecodedObject(object: object) }
     throw decodeError(
       kind.name, kind.version, "strict decoding error: " + strictErrors.joined(separator: ", "))
   }

@@ -31,9 +31,7 @@ enum Scale {
   static func fromObject(_ object: JSONObject, _ kind: Kind) -> JSONObject {
     let meta = object["metadata"]
     var scaleMetadata = JSONObject()
-    for name in [
-      "name", "namespace", "uid", "resourceVersion", "creationTimestamp",
-    ] {
+    for name in ["name", "namespace", "uid", "resourceVersion", "creationTimestamp"] {
       if let value = meta?[name], !value.isNull { scaleMetadata[name] = value }
     }
     let paths = kind.custom?.version.scale
@@ -75,14 +73,10 @@ enum Scale {
 
   static func checkReplicas(_ replicas: Int64, name: String) throws(APIStatus) {
     guard replicas < 0 else { return }
-    throw APIStatus(
-      .invalid(
-        kind, name: name,
-        [
-          FieldError(
-            path: "spec.replicas", type: .invalid, value: String(replicas),
-            detail: "must be greater than or equal to 0")
-        ]))
+    let error = FieldError(
+      path: "spec.replicas", type: .invalid, value: String(replicas),
+      detail: "must be greater than or equal to 0")
+    throw APIStatus(.invalid(kind, name: name, [error]))
   }
 
   /// Returns the selector in `labelSelector` query syntax, or nil if there is none.

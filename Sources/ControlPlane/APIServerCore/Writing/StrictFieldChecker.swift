@@ -50,11 +50,6 @@ struct StrictFieldChecker {
     errors(in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))
   }
 
-  private init(text: [UInt8], isPatch: Bool) {
-    self.text = text
-    self.isPatch = isPatch
-  }
-
   // MARK: - Values
 
   private mutating func readValue(_ shape: ExpectedType) {

@@ -41,11 +41,8 @@ extension WriteRequest {
       object.editMember("spec") { spec in
         spec["username"] = .string(user.name)
         spec["uid"] = user.uid.isEmpty ? Optional.none : .string(user.uid)
-        spec["groups"] = .array(user.groups.map(JSONValue.string))
-        let extra = user.extra.map {
-          JSONObject.Member(name: $0.name, value: .array($0.values.map(JSONValue.string)))
-        }
-        spec["extra"] = extra.isEmpty ? Optional.none : .object(JSONObject(extra))
+        spec["groups"] = .strings(user.groups)
+        spec["extra"] = user.json["extra"]
       }
     }
     return .create(target.kind, object)
@@ -145,28 +142,18 @@ extension WriteRequest {
 
   /// Validates the resourceVersion, which some kinds require for an update.
   private func checkResourceVersion(_ specified: String) throws(APIStatus) {
+    func invalid(_ value: String, _ detail: String) -> APIStatus {
+      let error = FieldError(
+        path: "metadata.resourceVersion", type: .invalid, value: value, detail: detail)
+      return APIStatus(.invalid(target.kind, name: target.name, [error]))
+    }
     if !specified.isEmpty, UInt64(specified) == nil {
-      throw APIStatus(
-        .invalid(
-          target.kind, name: target.name,
-          [
-            FieldError(
-              path: "metadata.resourceVersion", type: .invalid, value: "\"\(specified)\"",
-              detail: "strconv.ParseUint: parsing \"\(specified)\": invalid syntax")
-          ]))
+      let quoted = "\"\(specified)\""
+      throw invalid(quoted, "strconv.ParseUint: parsing \(quoted): invalid syntax")
     }
-    guard specified.isEmpty || specified == "0", !UpdateRules.allowsUnconditionalUpdate(target.kind)
-    else {
-      return
+    if specified.isEmpty || specified == "0", !UpdateRules.allowsUnconditionalUpdate(target.kind) {
+      throw invalid("0x0", "must be specified for an update")
     }
-    throw APIStatus(
-      .invalid(
-        target.kind, name: target.name,
-        [
-          FieldError(
-            path: "metadata.resourceVersion", type: .invalid, value: "0x0",
-            detail: "must be specified for an update")
-        ]))
   }
 }
 

@@ -39,20 +39,17 @@ enum WriteHandler {
     of write: inout WriteRequest, _ exchange: inout RequestState
   ) throws(APIStatus) -> HandlerAction {
     if let verdict = try write.convertCurrent(&exchange) { return verdict }
-    if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
-      let verdict = try write.handleSubresource(subresource, &exchange)
-      exchange.warnings += write.warnings
-      return verdict
-    }
-    let verdict: HandlerAction
-    switch exchange.info.verb {
-    case .create: verdict = try write.handleCreate(&exchange)
-    case .update: verdict = try write.handleUpdate(&exchange)
-    case .patch: verdict = try write.handlePatch(&exchange)
-    case .delete: verdict = try write.handleDelete(&exchange)
-    case .deletecollection: verdict = try write.deleteCollection(&exchange)
-    case .get, .list, .watch, .post, .put, .head, .options: throw .noSuchPath
-    }
+    let subresource = exchange.info.resource?.subresource ?? ""
+    let verdict =
+      switch exchange.info.verb {
+      case _ where !subresource.isEmpty: try write.handleSubresource(subresource, &exchange)
+      case .create: try write.handleCreate(&exchange)
+      case .update: try write.handleUpdate(&exchange)
+      case .patch: try write.handlePatch(&exchange)
+      case .delete: try write.handleDelete(&exchange)
+      case .deletecollection: try write.deleteCollection(&exchange)
+      case .get, .list, .watch, .post, .put, .head, .options: throw APIStatus.noSuchPath
+      }
     exchange.warnings += write.warnings
     return verdict
   }
@@ -95,16 +92,6 @@ struct WriteRequest {
 
   /// The current custom object, converted to the version in the path.
   var convertedCurrent: StoredObject?
-
-  init(
-    target: WriteTarget, representation: ResponseFormat, serving: ServerContext,
-    context: PlanContext
-  ) {
-    self.target = target
-    self.representation = representation
-    self.serving = serving
-    self.context = context
-  }
 
   /// The object that the path names, from the view.
   var current: StoredObject? { convertedCurrent ?? serving.view[target.key] }

@@ -54,9 +54,7 @@ struct WriteOptions: Equatable, Sendable {
           path: "fieldValidation", type: .unsupported, value: "\"\(validation)\"",
           detail: #"supported values: "", "Ignore", "Strict", "Warn""#))
     }
-    guard errors.isEmpty else {
-      throw Self.invalidOptionsError(Self.kindName(exchange.info.verb), errors)
-    }
+    guard errors.isEmpty else { throw .invalidOptions(Self.kindName(exchange.info.verb), errors) }
   }
 
   private static func kindName(_ verb: RequestInfo.Verb) -> String {
@@ -66,12 +64,6 @@ struct WriteOptions: Equatable, Sendable {
     case .delete, .deletecollection: "DeleteOptions"
     case .get, .list, .watch, .create, .post, .put, .head, .options: "CreateOptions"
     }
-  }
-
-  static func invalidOptionsError(_ kind: String, _ errors: [FieldError]) -> APIStatus {
-    let kind = Kind(
-      group: "meta.k8s.io", version: "v1", name: kind, plural: "", isNamespaced: false)
-    return APIStatus(.invalid(kind, name: "", errors))
   }
 
   static func dryRunError(_ values: [String]) -> FieldError? {

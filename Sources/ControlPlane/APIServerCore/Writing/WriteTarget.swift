@@ -39,12 +39,7 @@ struct WriteTarget: Equatable, Sendable {
   private static func validateVerb(
     _ verb: RequestInfo.Verb, of resource: Resource, _ requested: RequestInfo.ResourceRequest
   ) throws(APIStatus) {
-    let needsName: Bool
-    switch verb {
-    case .update, .patch, .delete: needsName = true
-    case .create, .deletecollection, .get, .list, .watch, .post, .put, .head, .options:
-      needsName = false
-    }
+    let needsName = verb == .update || verb == .patch || verb == .delete
     let hasRequiredNamespace = !resource.kind.isNamespaced || !requested.namespace.isEmpty
     if !hasRequiredNamespace && !requested.name.isEmpty { throw .noSuchPath }
     guard hasRequiredNamespace, needsName != requested.name.isEmpty,

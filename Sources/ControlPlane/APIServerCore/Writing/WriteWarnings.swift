@@ -166,9 +166,8 @@ public enum WriteWarnings {
         number: port.containerPort, name: port.json["protocol"]?.string ?? "TCP",
         host: "\(port.hostIP)/\(port.hostPort)")
       if let first = firsts[key] {
-        warnings.append(
-          "\(fieldPath).ports[\(index)]: duplicate port definition with \(fieldPath).ports[\(first)]"
-        )
+        let list = "\(fieldPath).ports"
+        warnings.append("\(list)[\(index)]: duplicate port definition with \(list)[\(first)]")
       } else {
         firsts[key] = index
       }
