@@ -6,12 +6,11 @@ import ReconcilerKit
 /// service account token volumes and checks that the account exists.
 public enum BuiltInAdmission {
   /// Applies the admission plugins ServiceAccount and DefaultTolerationSeconds to a new pod.
-  static func admitNewPod(_ pod: inout CoreV1.Pod) -> Rejection? {
+  static func admitNewPod(_ pod: inout CoreV1.Pod) {
     if pod.spec.serviceAccountName.isEmpty { pod.spec.serviceAccountName = "default" }
     if pod.spec.serviceAccount.isEmpty { pod.spec.serviceAccount = "default" }
     addTolerations(to: &pod)
     copyAppArmorAnnotations(of: &pod)
-    return nil
   }
 
   /// Admits a new pod with the plugins that read other objects: LimitRanger, Priority,
@@ -24,20 +23,18 @@ public enum BuiltInAdmission {
 
   /// Adds the finalizer that keeps a deleted namespace until the namespace controller has emptied
   /// it.
-  static func admitNewNamespace(_ namespace: inout CoreV1.Namespace) -> Rejection? {
+  static func admitNewNamespace(_ namespace: inout CoreV1.Namespace) {
     if !namespace.spec.finalizers.contains("kubernetes") {
       namespace.spec.finalizers.append("kubernetes")
     }
-    return nil
   }
 
   /// Taints a new node as not ready until it reports otherwise (TaintNodesByCondition).
-  static func admitNewNode(_ node: inout CoreV1.Node) -> Rejection? {
+  static func admitNewNode(_ node: inout CoreV1.Node) {
     let key = "node.kubernetes.io/not-ready"
     if !node.spec.taints.contains(where: { $0.key == key && $0.effect == "NoSchedule" }) {
       node.spec.taints.append(CoreV1.Taint { ($0.key, $0.effect) = (key, "NoSchedule") })
     }
-    return nil
   }
 
   /// Applies the admission plugin DefaultTolerationSeconds to a pod update.

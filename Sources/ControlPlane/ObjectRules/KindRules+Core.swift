@@ -4,9 +4,7 @@ import Objects
 import ReconcilerKit
 
 extension KindRules {
-  static let core: [Kind: KindRules] = configuration.merging(network) { row, _ in row }
-    .merging(rbac) { row, _ in row }.merging(quotas) { row, _ in row }
-    .merging(server) { row, _ in row }.merging(admissionKinds) { row, _ in row }
+  static let core = [configuration, network, rbac, quotas, server, admissionKinds]
 
   private static let configuration: [Kind: KindRules] = [
     .configMap: KindRules(
@@ -97,7 +95,7 @@ extension KindRules {
       update: { $0.validatePriorityClassUpdate($1, replacing: $2) }),
     kind("runtimeclasses"): KindRules(
       content: { $0.validateRuntimeClass($1) },
-      update: { $0.validateRuntimeClassUpdate($1, replacing: $2) }),
+      update: { $0.validateImmutable("handler", of: $1, replacing: $2) }),
   ]
 
   // MARK: - API server configuration
@@ -163,11 +161,9 @@ enum ClusterAdmission {
   static func setDefaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView)
     -> Rejection?
   {
-    guard let kind = Kind.stored(plural: "ingressclasses"),
-      IngressClasses.className(in: ingress) == nil
-    else { return nil }
-    let marked = view.objects(kind).filter {
-      $0.meta.annotations["ingressclass.kubernetes.io/is-default-class"] == "true"
+    guard IngressClasses.className(in: ingress) == nil else { return nil }
+    let marked = view.objects(IngressClasses.kind).filter {
+      $0.meta.annotations[IngressClasses.defaultClassAnnotation] == "true"
     }
     // If the creation times are equal, the name that sorts first wins.
     let newest = marked.max {

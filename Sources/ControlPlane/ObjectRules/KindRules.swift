@@ -12,7 +12,9 @@ public struct KindRules: Sendable {
   var name: @Sendable (String) -> [String] = NameSyntax.validateSubdomain
   /// Sets default values. It is idempotent.
   public var defaults: @Sendable (inout JSONObject) -> Void = { _ in }
-  public var admission: @Sendable (inout JSONObject) -> Rejection? = { _ in nil }
+  /// Applies the built-in admission plugins that read only the new object.
+  public var admission: @Sendable (inout JSONObject) -> Void = { _ in }
+  /// Applies the built-in admission plugins that also read other objects.
   public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> Rejection? = { _, _ in
     nil
   }
@@ -46,10 +48,11 @@ public struct KindRules: Sendable {
   private static let plain = KindRules(newStatus: { $0["status"] = nil })
 
   /// The rules of all built-in kinds. Each kind is in only one of the tables.
-  private static let table = primary.merging(core) { row, _ in row }.merging(workloads) { row, _ in
-    row
+  private static let table = ([primary] + core + [workloads, devices]).reduce(
+    into: [Kind: KindRules]()
+  ) {
+    $0.merge($1) { row, _ in row }
   }
-  .merging(devices) { row, _ in row }
 
   private static let primary: [Kind: KindRules] = [
     .pod: pod, .deployment: deployment, .replicaSet: replicaSet, .namespace: namespace,

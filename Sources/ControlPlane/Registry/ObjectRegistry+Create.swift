@@ -153,7 +153,7 @@ extension ObjectRegistry {
     {
       throw rejection
     }
-    if let rejection = rules.admission(&object) { throw rejection }
+    rules.admission(&object)
     if let rejection = rules.clusterAdmission(&object, view) { throw rejection }
   }
 

@@ -9,10 +9,9 @@ extension ObjectRegistry {
   /// Updates only the fields of a subresource. The finalize and approval subresources also update
   /// the metadata.
   func updateSubresource(
-    _ change: SubresourceChange, in view: ClusterView, context: PlanContext,
-    into transaction: inout ObjectTransaction
+    _ subresource: WriteIntent.Subresource, of old: StoredObject, to json: JSONObject,
+    in view: ClusterView, context: PlanContext, into transaction: inout ObjectTransaction
   ) throws(Rejection) {
-    let (subresource, old, json) = (change.subresource, change.old, change.json)
     let key = Self.objectKey(of: old)
     try Self.checkIdentity(of: json, replacing: old, key)
     let current = old.json.inSerializedForm(of: key.kind)
@@ -91,12 +90,6 @@ extension ObjectRegistry {
       if kind == .namespace { Defaults.addNamespaceNameLabel(&object) }
     }
     return object.inSerializedForm(of: kind)
-  }
-
-  struct SubresourceChange {
-    let subresource: WriteIntent.Subresource
-    let old: StoredObject
-    let json: JSONObject
   }
 
   /// Copies the containers' names and resources by position. Validation then rejects a list whose

@@ -93,21 +93,19 @@ extension ObjectRegistry {
     _ desired: JSONObject, replacing before: JSONObject, of old: StoredObject, _ rules: KindRules
   ) -> JSONObject {
     var object = desired
-    restoreReadOnlyFields(of: before, objectKey(of: old).kind, in: &object)
+    let kind = objectKey(of: old).kind
+    restoreReadOnlyFields(of: before, kind, in: &object)
     rules.beforeUpdate(&object, before)
     guard rules.countsGenerations else { return object }
     // Every change outside the metadata and the status increments the generation.
-    let ignoredField = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
-    let (new, former) = (
-      object.without("metadata", ignoredField), before.without("metadata", ignoredField)
-    )
+    let ignoredField = kind.hasStatus ? "status" : "metadata"
+    let new = object.without("metadata", ignoredField)
+    let former = before.without("metadata", ignoredField)
     let changed =
-      new != former && new != former.adoptingEqualQuantities(of: new, kind: objectKey(of: old).kind)
-      || objectKey(of: old).kind == .deployment
-        && userAnnotations(of: object) != userAnnotations(of: before)
-      || objectKey(of: old).kind == .endpointSlice
-        && object.metadata.labels != before.metadata.labels
-    let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
+      new != former && new != former.adoptingEqualQuantities(of: new, kind: kind)
+      || kind == .deployment && userAnnotations(of: object) != userAnnotations(of: before)
+      || kind == .endpointSlice && object.metadata.labels != before.metadata.labels
+    let generation = old.meta.generation &+ (changed ? 1 : 0)
     object.editMember("metadata") { $0["generation"] = .number(generation) }
     return object
   }
@@ -194,20 +192,16 @@ extension ObjectRegistry {
     precondition(key.kind == .pod && !targetNode.isEmpty, "pods are bound to nodes")
     let node = try admitBinding(
       of: pod, to: targetNode, in: view, context.admission, &transaction.notes)
+    func conflict(_ reason: String) -> Rejection {
+      .conflict(.binding, name: key.name, reason: "pod \(key.name) \(reason)")
+    }
     if let assigned = pod.pod?.node, !assigned.isEmpty {
-      throw .conflict(
-        .binding, name: key.name,
-        reason: "pod \(key.name) is already assigned to node \"\(assigned)\"")
+      throw conflict("is already assigned to node \"\(assigned)\"")
     }
-    guard !pod.meta.isBeingDeleted else {
-      throw .conflict(
-        .binding, name: key.name,
-        reason: "pod \(key.name) is being deleted, cannot be assigned to a host")
-    }
+    if pod.meta.isBeingDeleted { throw conflict("is being deleted, cannot be assigned to a host") }
     var bound = CoreV1.Pod(pod)
     guard bound.spec.schedulingGates.isEmpty else {
-      throw .conflict(
-        .binding, name: key.name, reason: "pod \(key.name) has non-empty .spec.schedulingGates")
+      throw conflict("has non-empty .spec.schedulingGates")
     }
     bound.spec.nodeName = node
     let labels = view[ObjectKey(.node, name: node)]?.meta.labels ?? [:]

@@ -80,8 +80,8 @@ public struct ObjectRegistry: Sendable {
     case .updateStatus(let old, let json):
       try updateStatus(old, to: json, in: view, context: context, into: &transaction)
     case .updateSubresource(let old, let json, let subresource):
-      let change = SubresourceChange(subresource: subresource, old: old, json: json)
-      try updateSubresource(change, in: view, context: context, into: &transaction)
+      try updateSubresource(
+        subresource, of: old, to: json, in: view, context: context, into: &transaction)
     case .bind(let pod, let node):
       try bind(pod, to: node, in: view, context: context, into: &transaction)
     case .delete(let object, let options):

@@ -47,7 +47,7 @@ public struct KubeconfigContext: Equatable, Sendable {
     try Self.rejectUnsupported(["exec", "auth-provider", "username", "tokenFile", "as"], in: user)
     server = try Self.parseServerURL(cluster["server"]?.string ?? "")
     serverName = cluster["tls-server-name"]?.string ?? server.host
-    namespace = context["namespace"]?.string.flatMap { $0.isEmpty ? nil : $0 } ?? "default"
+    namespace = context["namespace"]?.string?.nonEmpty ?? "default"
     authority = try Self.pemSource(
       "certificate-authority", in: cluster, directory: clusterDirectory)
     certificate = try Self.pemSource("client-certificate", in: user, directory: directory)
@@ -84,10 +84,8 @@ public struct KubeconfigContext: Equatable, Sendable {
   }
 
   private static func parseServerURL(_ text: String) throws(APIFailure) -> URL {
-    let invalidURL = APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
-    guard let url = try? URL(text) else { throw invalidURL }
-    guard url.scheme == "https", url.target == "/" else { throw invalidURL }
-    return url
+    if let url = try? URL(text), url.scheme == "https", url.target == "/" { return url }
+    throw APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
   }
 
   private static func pemSource(_ field: String, in entry: JSONValue, directory: String)

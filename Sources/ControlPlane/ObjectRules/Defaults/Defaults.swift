@@ -11,11 +11,7 @@ public enum Defaults {
 
   static func defaultDeployment(_ object: inout JSONObject) {
     ConstantDefaults.deployment.apply(to: &object)
-    editMember("spec", of: &object) { spec in
-      editMember("strategy", of: &spec) { strategy in
-        strategy["type"] == "RollingUpdate" && ConstantDefaults.rollingUpdate.apply(to: &strategy)
-      }
-    }
+    defaultRollingUpdate("strategy", of: &object, ConstantDefaults.rollingUpdate)
     defaultTemplate(of: &object)
   }
 

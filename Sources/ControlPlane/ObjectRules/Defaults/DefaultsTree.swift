@@ -23,7 +23,7 @@ struct DefaultsTree: Sendable {
     for row in rows.split(byte: "\n") {
       let parts = row.split(byte: " ", maxSplits: 2)
       precondition(parts.count == 3 && (parts[1] == "=" || parts[1] == "~"), "bad row \(row)")
-      guard let value = Self.parseValue(parts[2]) else {
+      guard let value = try? JSONValue(parsing: Bytes(String(parts[2]))) else {
         preconditionFailure("bad value in \(row)")
       }
       insert(parts[0].split(byte: ".")[...], value, zeroIsAbsent: parts[1] == "~")
@@ -32,22 +32,14 @@ struct DefaultsTree: Sendable {
 
   private init() {}
 
-  private static func parseValue(_ text: Substring) -> JSONValue? {
-    try? JSONValue(parsing: Bytes(String(text)))
-  }
-
   private mutating func insert(
     _ path: ArraySlice<Substring>, _ value: JSONValue, zeroIsAbsent: Bool
   ) {
     guard let first = path.first else { return }
     let isList = first.hasSuffix("[]")
     let name = String(isList ? first.dropLast(2) : first)
-    var position = entries.firstIndex { $0.name == name && $0.isList == isList }
-    if position == nil {
-      entries.append(Entry(name: name, isList: isList))
-      position = entries.count - 1
-    }
-    guard let position else { return }
+    let position = entries.firstIndex { $0.name == name && $0.isList == isList } ?? entries.count
+    if position == entries.count { entries.append(Entry(name: name, isList: isList)) }
     if path.count == 1 {
       precondition(entries[position].value == nil, "two rows for one path")
       entries[position].value = value

@@ -105,12 +105,10 @@ extension BuiltInAdmission {
 
   /// Adds the finalizer that keeps a claim or a volume while it is in use
   /// (StorageObjectInUseProtection).
-  static func addProtectionFinalizer(_ object: inout JSONObject, by finalizer: String) -> Rejection?
-  {
+  static func addProtectionFinalizer(_ object: inout JSONObject, by finalizer: String) {
     if !object.metadata.finalizers.contains(finalizer) {
       object.metadata.finalizers.append(finalizer)
     }
-    return nil
   }
 }
 

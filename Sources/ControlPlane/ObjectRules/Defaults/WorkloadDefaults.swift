@@ -114,7 +114,7 @@ extension Defaults {
     defaultTemplate(of: &object)
   }
 
-  private static func defaultRollingUpdate(
+  static func defaultRollingUpdate(
     _ field: String, of object: inout JSONObject, _ rows: DefaultsTree
   ) {
     editMember("spec", of: &object) { spec in
@@ -139,9 +139,7 @@ extension Defaults {
 
   static func defaultPodTemplate(_ object: inout JSONObject) {
     ConstantDefaults.podTemplate.apply(to: &object)
-    editMember("template", of: &object) { template in
-      editMember("spec", of: &template, defaultPodSpec)
-    }
+    _ = defaultTemplateInSpec(&object)
   }
 
   // MARK: - Jobs
@@ -233,9 +231,8 @@ extension BuiltInAdmission {
   private static let templateGeneration = "deprecated.daemonset.template.generation"
 
   /// Sets the template generation annotation of a new DaemonSet, which clients before apps/v1 read.
-  static func admitNewDaemonSet(_ object: inout JSONObject) -> Rejection? {
+  static func admitNewDaemonSet(_ object: inout JSONObject) {
     object.metadata.annotations[templateGeneration] = "1"
-    return nil
   }
 
   static func admitDaemonSetUpdate(_ object: inout JSONObject, _ old: JSONObject) {

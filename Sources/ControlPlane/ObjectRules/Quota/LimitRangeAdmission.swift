@@ -84,11 +84,7 @@ public enum LimitRangeAdmission {
         violations += claimViolations(limit, requests)
       }
     }
-    switch violations.count {
-    case 0: return nil
-    case 1: return violations[0]
-    default: return "[\(violations.joined(separator: ", "))]"
-    }
+    return violations.count > 1 ? "[\(violations.joined(separator: ", "))]" : violations.first
   }
 
   private static func boundViolations(

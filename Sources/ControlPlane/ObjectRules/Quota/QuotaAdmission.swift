@@ -32,9 +32,7 @@ public struct QuotaAdmission {
   public func addUsageUpdates(into transaction: inout ObjectTransaction) throws(Rejection) {
     let namespace = object.metadata.namespace
     guard QuotaUsage.isCounted(kind), !namespace.isEmpty else { return }
-    let all = Quota.all(in: namespace, view)
-    guard !all.isEmpty else { return }
-    let quotas = all.filter { $0.appliesTo(object, kind) }
+    let quotas = Quota.all(in: namespace, view).filter { $0.appliesTo(object, kind) }
     guard !quotas.isEmpty else { return }
     for quota in quotas {
       if let missing = unspecifiedResourcesMessage(by: quota) {

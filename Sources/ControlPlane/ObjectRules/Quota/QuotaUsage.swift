@@ -40,12 +40,9 @@ enum QuotaUsage {
     let requested = PodResourceTotals(pod.spec)
     for name in requested.requests.names {
       guard let amount = requested.requests[name] else { continue }
-      if ["cpu", "memory", "ephemeral-storage"].contains(name) || ResourceNames.isHugePages(name) {
-        sums[name] = amount
-        sums["requests.\(name)"] = amount
-      } else if !ResourceNames.isNative(name) {
-        sums["requests.\(name)"] = amount
-      }
+      let isStandard = ResourceNames.isStandardForContainers(name)
+      if isStandard { sums[name] = amount }
+      if isStandard || !ResourceNames.isNative(name) { sums["requests.\(name)"] = amount }
     }
     for name in ["cpu", "memory", "ephemeral-storage"] {
       if let amount = requested.limits[name] { sums["limits.\(name)"] = amount }

@@ -28,25 +28,18 @@ struct ResourceSums: Equatable, Sendable {
   /// Adds the amounts. On overflow an amount is left unchanged, because it already exceeds every
   /// limit.
   mutating func add(_ other: ResourceSums) {
-    for name in other.names {
-      guard let more = other[name] else { continue }
-      amounts[name] = amounts[name].map { $0.adding(more) ?? $0 } ?? more
-    }
+    amounts.merge(other.amounts) { $0.adding($1) ?? $0 }
   }
 
   mutating func subtract(_ other: ResourceSums) {
-    for name in other.names {
-      guard let less = other[name] else { continue }
+    for (name, less) in other.amounts {
       let before = amounts[name] ?? .zero
       amounts[name] = before.subtracting(less) ?? before
     }
   }
 
   mutating func formMaximum(to other: ResourceSums) {
-    for name in other.names {
-      guard let amount = other[name] else { continue }
-      amounts[name] = amounts[name].map { max($0, amount) } ?? amount
-    }
+    amounts.merge(other.amounts) { max($0, $1) }
   }
 
   func filtered(_ isIncluded: (String) -> Bool) -> ResourceSums {

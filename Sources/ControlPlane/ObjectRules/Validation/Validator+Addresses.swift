@@ -17,10 +17,7 @@ extension Validator {
   mutating func validateParentReferenceUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let parent = NetworkingV1.IPAddress(object).spec.parentRef
     guard parent != NetworkingV1.IPAddress(old).spec.parentRef else { return }
-    report(
-      .invalid, "spec.parentRef",
-      value: GoStringFormatting.formatStruct("networking.ParentReference", parent?.value),
-      "field is immutable")
+    invalid("spec.parentRef", parent?.value, as: "networking.ParentReference", "field is immutable")
   }
 
   // MARK: - ServiceCIDR
@@ -31,10 +28,8 @@ extension Validator {
     within("spec") { validator in
       if networks.isEmpty { validator.required("cidrs", "at least one CIDR required") }
       guard networks.count <= 2 else {
-        return validator.report(
-          .invalid, "cidrs",
-          value: GoStringFormatting.formatStruct("networking.ServiceCIDRSpec", spec.value),
-          "may only hold up to 2 values")
+        return validator.invalid(
+          "cidrs", spec.value, as: "networking.ServiceCIDRSpec", "may only hold up to 2 values")
       }
       validator.forEach("cidrs", spec.cidrs) {
         $0.invalid(nil, $1, AddressSyntax.cidrErrors($1))
@@ -50,9 +45,7 @@ extension Validator {
     let networks = NetworkingV1.ServiceCIDR(object).spec.cidrs
     let before = NetworkingV1.ServiceCIDR(old).spec.cidrs
     guard networks.count == before.count || before.count == 1 && networks.count == 2 else {
-      return report(
-        .invalid, "spec.cidrs", value: GoStringFormatting.formatList(networks), "field is immutable"
-      )
+      return invalid("spec.cidrs", list: networks, "field is immutable")
     }
     for (position, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
       invalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
@@ -67,9 +60,7 @@ extension Validator {
     guard texts.count > 1, networks.count == texts.count,
       texts.count > 2 || networks[0].base.isIPv4 == networks[1].base.isIPv4
     else { return }
-    report(
-      .invalid, field, value: GoStringFormatting.formatList(texts),
-      "\(detail) each IP family\(example)")
+    invalid(field, list: texts, "\(detail) each IP family\(example)")
   }
 
   // MARK: - Status

@@ -41,12 +41,9 @@ extension Validator {
     let isGenerated =
       labels.count == 1 && JobLabels.uids.contains(labels[0].name)
       && labels[0].value.string == uid && selector.matchExpressions.isEmpty
-    if !isGenerated {
-      report(
-        .invalid, "spec.selector",
-        value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
-        "`selector` not auto-generated")
-    }
+    if isGenerated { return }
+    invalid(
+      "spec.selector", selector.value, as: "v1.LabelSelector", "`selector` not auto-generated")
   }
 
   /// Validates the spec of a Job or of a CronJob's job template (validateJobSpec).
@@ -90,10 +87,8 @@ extension Validator {
       if spec != before { validator.validateJobSpec(spec) }
       validator.validateCompletionsUpdate(spec, replacing: before)
       if spec.selector != before.selector {
-        validator.report(
-          .invalid, "selector",
-          value: GoStringFormatting.formatStruct("v1.LabelSelector", spec.selector?.value),
-          "field is immutable")
+        validator.invalid(
+          "selector", spec.selector?.value, as: "v1.LabelSelector", "field is immutable")
       }
       validator.validateJobTemplateUpdate(spec.template, replacing: BatchV1.Job(old))
       if let mode = spec.completionMode, mode != before.completionMode {
@@ -144,10 +139,7 @@ extension Validator {
       }
     }
     guard template != before else { return }
-    report(
-      .invalid, "template",
-      value: GoStringFormatting.formatStruct("core.PodTemplateSpec", updated.value),
-      "field is immutable")
+    invalid("template", updated.value, as: "core.PodTemplateSpec", "field is immutable")
   }
 
   /// A finished Job must have its timestamps and the matching conditions.
@@ -159,26 +151,22 @@ extension Validator {
     func hasCondition(_ type: String) -> Bool {
       conditions.contains { $0.type == type && $0.status == "True" }
     }
+    func reportConflict(_ text: String) { report(.invalid, "conditions", "cannot set \(text)") }
     let isComplete = hasCondition("Complete")
     if isComplete, status["completionTime"]?.string == nil {
       required("completionTime", "completionTime is required for Complete jobs")
     }
     if isComplete, !hasCondition("SuccessCriteriaMet") {
-      report(
-        .invalid, "conditions", value: nil,
-        "cannot set Complete=True condition without the SuccessCriteriaMet=true condition")
+      reportConflict("Complete=True condition without the SuccessCriteriaMet=true condition")
     }
     if hasCondition("Failed"), !hasCondition("FailureTarget") {
-      report(
-        .invalid, "conditions", value: nil,
-        "cannot set Failed=True condition without the FailureTarget=true condition")
+      reportConflict("Failed=True condition without the FailureTarget=true condition")
     }
     if isComplete || hasCondition("Failed"), status["startTime"]?.string == nil {
       required("startTime", "startTime is required for finished job")
     }
     if isComplete, hasCondition("Failed") {
-      report(
-        .invalid, "conditions", value: nil, "cannot set Complete=True and Failed=true conditions")
+      reportConflict("Complete=True and Failed=true conditions")
     }
   }
 
@@ -202,10 +190,8 @@ extension Validator {
   private mutating func validateScheduledJobSpec(_ spec: BatchV1.JobSpec) {
     validateJobTemplateSpec(spec)
     if let selector = spec.selector {
-      report(
-        .invalid, "selector",
-        value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
-        "`selector` will be auto-generated")
+      invalid(
+        "selector", selector.value, as: "v1.LabelSelector", "`selector` will be auto-generated")
     }
     if spec.manualSelector == true {
       report(.unsupported, "manualSelector", value: "true", Self.supported(["nil", "false"]))

@@ -17,10 +17,7 @@ extension Validator {
     within("spec") { validator in
       let request = Base64.decode(spec.request) ?? Bytes()
       if !request.text.contains("-----BEGIN CERTIFICATE REQUEST-----") {
-        let bytes = (0..<request.count).map { index in
-          let byte = request[index]
-          return "0x\(String(byte >> 4, radix: 16))\(String(byte & 0xF, radix: 16))"
-        }
+        let bytes = request.array.map { "0x" + Hex.encode(Bytes([$0])) }
         validator.report(
           .invalid, "request", value: "[]byte{\(bytes.joined(separator: ", "))}",
           "PEM block type must be CERTIFICATE REQUEST")
@@ -28,7 +25,7 @@ extension Validator {
       if spec.usages.isEmpty { validator.required("usages") }
       var seen: Set<String> = []
       validator.forEach("usages", spec.usages) { validator, usage in
-        if !Self.usages.contains(usage) { validator.unsupported(nil, usage, Self.usages) }
+        validator.validateOneOf(Self.usages, nil, usage)
         if !seen.insert(usage).inserted { validator.duplicate(nil, usage) }
       }
       validator.validateSignerName(spec.signerName)
@@ -50,8 +47,7 @@ extension Validator {
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
       return invalid(
         "signerName", name,
-        "must be a fully qualified domain and path of the form "
-          + "'example.com/signer-name'")
+        "must be a fully qualified domain and path of the form 'example.com/signer-name'")
     }
     let domain = NameSyntax.validateSubdomain(String(parts[0]))
     invalid("signerName", name, domain.map { "validating label \"\(parts[0])\": \($0)" })

@@ -25,7 +25,7 @@ extension Validator {
   private mutating func validateTaints(of spec: CoreV1.NodeSpec) {
     var seen: Set<String> = []
     forEach("taints", spec.taints) { validator, taint in
-      validator.validateLabelName("key", taint.key)
+      validator.validateQualifiedName("key", taint.key)
       let messages = NameSyntax.validateLabelValue(taint.value)
       if !messages.isEmpty {
         validator.invalid("value", taint.value, messages.joined(separator: ";"))
@@ -77,9 +77,7 @@ extension Validator {
     let isTimed = object["eventTime"]?.string != nil
     let isCluster = namespace == "default" || isTimed && namespace == "kube-system"
     if involved.isEmpty ? !isCluster : namespace != involved {
-      within("involvedObject") {
-        $0.invalid("namespace", involved, "does not match event.namespace")
-      }
+      invalid("involvedObject.namespace", involved, "does not match event.namespace")
     }
     guard isTimed else { return }
     let reporter = event.reportingComponent

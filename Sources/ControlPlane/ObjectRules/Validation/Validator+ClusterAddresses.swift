@@ -7,28 +7,25 @@ extension Validator {
   mutating func validateClusterIPs(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
     let address = spec.fields.clusterIP
-    let value = GoStringFormatting.formatList(spec.addresses)
     if address.isEmpty {
       if !spec.addresses.isEmpty {
-        report(
-          .invalid, "clusterIPs", value: value,
-          "must be empty when `clusterIP` is not specified")
+        invalid(
+          "clusterIPs", list: spec.addresses, "must be empty when `clusterIP` is not specified")
       }
     } else if spec.addresses.isEmpty {
       required("clusterIPs")
     } else if spec.addresses[0] != address {
-      report(.invalid, "clusterIPs", value: value, "first value must match `clusterIP`")
+      invalid("clusterIPs", list: spec.addresses, "first value must match `clusterIP`")
     }
     validateIPFamilies(spec)
     validateOneOf(
       ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy",
       spec.fields.ipFamilyPolicy)
-    guard validateAddressSyntax(spec, value) else { return }
+    guard validateAddressSyntax(spec) else { return }
     let parsed = spec.addresses.compactMap(AddressLiteral.init)
     if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
-      report(
-        .invalid, "clusterIPs", value: value,
-        "may specify no more than one IP for each IP family")
+      invalid(
+        "clusterIPs", list: spec.addresses, "may specify no more than one IP for each IP family")
     }
     guard !spec.isHeadless else { return }
     for (position, pair) in zip(parsed, spec.families).enumerated()
@@ -42,22 +39,19 @@ extension Validator {
   private mutating func validateIPFamilies(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
     forEach("ipFamilies", spec.families) { validator, family in
-      if family != "IPv4", family != "IPv6" {
-        validator.unsupported(nil, family, ["IPv4", "IPv6"])
-      }
+      validator.validateOneOf(["IPv4", "IPv6"], nil, family)
       if !seen.insert(family).inserted { validator.duplicate(nil, family) }
     }
   }
 
   /// Returns false if any cluster IP is invalid, in which case further checks are skipped.
-  private mutating func validateAddressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
+  private mutating func validateAddressSyntax(_ spec: ServiceSpecFields) -> Bool {
     var areValid = true
     for (position, address) in spec.addresses.enumerated() {
       if position == 0, address == "None" {
         if spec.addresses.count > 1 {
           areValid = false
-          report(
-            .invalid, "clusterIPs", value: value, "'None' must be the first and only value")
+          invalid("clusterIPs", list: spec.addresses, "'None' must be the first and only value")
         }
       } else if !AddressSyntax.isAddress(address) {
         areValid = false
@@ -66,7 +60,7 @@ extension Validator {
     }
     if spec.addresses.count > 2 {
       areValid = false
-      report(.invalid, "clusterIPs", value: value, "may only hold up to 2 values")
+      invalid("clusterIPs", list: spec.addresses, "may only hold up to 2 values")
     }
     return areValid
   }

@@ -12,11 +12,8 @@ extension Validator {
     let binary = CoreV1.ConfigMap(object).binaryData
     var bytes = validateConfigKeys("data", of: object)
     for member in data where binary[member.name] != nil {
-      within("data") { validator in
-        validator.within(key: member.name) {
-          $0.invalid(nil, member.name, "duplicate of key present in binaryData")
-        }
-      }
+      let field = "data[\(member.name.truncated())]"
+      invalid(field, member.name, "duplicate of key present in binaryData")
     }
     bytes += validateConfigKeys("binaryData", of: object)
     if bytes > Self.bytesMax {
@@ -48,12 +45,10 @@ extension Validator {
     _ fields: [String], _ object: JSONObject, replacing old: JSONObject
   ) {
     guard old["immutable"]?.bool == true else { return }
-    for field in ["immutable"] + fields {
-      let isUnchanged =
-        field == "immutable"
-        ? object[field]?.bool == true
-        : object[field]?.object ?? JSONObject() == old[field]?.object ?? JSONObject()
-      if !isUnchanged { forbidden(field, Self.immutableMessage) }
+    if object["immutable"]?.bool != true { forbidden("immutable", Self.immutableMessage) }
+    for field in fields
+    where object[field]?.object ?? JSONObject() != old[field]?.object ?? JSONObject() {
+      forbidden(field, Self.immutableMessage)
     }
   }
 
@@ -61,16 +56,8 @@ extension Validator {
 
   mutating func validateSecret(_ object: JSONObject) {
     let data = CoreV1.Secret(object).data
-    var bytes = 0
-    within("data") { validator in
-      for member in data.json.members {
-        validator.within(key: member.name) {
-          $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
-        }
-        bytes += Self.decodedBytes(member.value)
-      }
-    }
-    if bytes > Self.bytesMax {
+    _ = validateConfigKeys("data", of: object)
+    if data.json.members.reduce(0, { $0 + Self.decodedBytes($1.value) }) > Self.bytesMax {
       report(.tooLong, "data", "may not be more than \(Self.bytesMax) bytes")
     }
     validateSecretType(CoreV1.Secret(object), data)

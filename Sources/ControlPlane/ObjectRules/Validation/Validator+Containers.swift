@@ -53,11 +53,9 @@ extension Validator {
     }
     forEach("restartPolicyRules", container.restartPolicyRules) { validator, rule in
       let actions = (isSidecar ? [] : ["Restart"]) + ["RestartAllContainers"]
-      if !actions.contains(rule.action) { validator.unsupported("action", rule.action, actions) }
+      validator.validateOneOf(actions, "action", rule.action)
       guard let codes = rule.exitCodes else { return validator.required("exitCodes") }
-      if codes.operator != "In", codes.operator != "NotIn" {
-        validator.unsupported("exitCodes.operator", codes.operator, ["In", "NotIn"])
-      }
+      validator.validateOneOf(["In", "NotIn"], "exitCodes.operator", codes.operator)
       if codes.values.count > 255 {
         validator.report(.tooLong, "exitCodes.values", "may not have more than 255 values")
       }

@@ -34,10 +34,8 @@ extension Validator {
 
   mutating func validateNonemptySelector(_ selector: MetaV1.LabelSelector, _ kind: String) {
     guard selector.matchLabels.isEmpty, selector.matchExpressions.isEmpty else { return }
-    report(
-      .invalid, "selector",
-      value: GoStringFormatting.formatStruct("v1.LabelSelector", selector.value),
-      "empty selector is invalid for \(kind)")
+    invalid(
+      "selector", selector.value, as: "v1.LabelSelector", "empty selector is invalid for \(kind)")
   }
 
   private mutating func validateDaemonSetStrategy(of spec: AppsV1.DaemonSetSpec) {
@@ -64,9 +62,7 @@ extension Validator {
     validateAtMost100Percent("maxSurge", surge)
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
     case (true, true):
-      report(
-        .invalid, "maxSurge", value: GoStringFormatting.formatIntOrString(surge),
-        "may not be set when maxUnavailable is non-zero")
+      invalid("maxSurge", amount: surge, "may not be set when maxUnavailable is non-zero")
     case (false, false): required("maxUnavailable", "cannot be 0 when maxSurge is 0")
     case (true, false), (false, true): break
     }
@@ -74,9 +70,7 @@ extension Validator {
 
   mutating func validateAtMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
-    report(
-      .invalid, field, value: GoStringFormatting.formatIntOrString(value),
-      "must not be greater than 100%")
+    invalid(field, amount: value, "must not be greater than 100%")
   }
 
   mutating func validateDaemonSetStatus(_ status: JSONObject) {
@@ -159,18 +153,16 @@ extension Validator {
     case "": required("updateStrategy")
     case "OnDelete":
       if let rolling {
-        report(
-          .invalid, "updateStrategy.rollingUpdate",
-          value: GoStringFormatting.formatStruct(
-            "apps.RollingUpdateStatefulSetStrategy", rolling.value),
+        invalid(
+          "updateStrategy.rollingUpdate", rolling.value,
+          as: "apps.RollingUpdateStatefulSetStrategy",
           "only allowed for updateStrategy 'RollingUpdate'")
       }
     case "RollingUpdate":
       ifObject("updateStrategy.rollingUpdate", rolling) { $0.validateStatefulSetRollingUpdate($1) }
     default:
-      report(
-        .invalid, "updateStrategy",
-        value: GoStringFormatting.formatStruct("apps.StatefulSetUpdateStrategy", strategy.value),
+      invalid(
+        "updateStrategy", strategy.value, as: "apps.StatefulSetUpdateStrategy",
         "must be 'RollingUpdate' or 'OnDelete'")
     }
   }
@@ -182,9 +174,7 @@ extension Validator {
     guard rolling.maxUnavailable != nil else { return }
     let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     if Self.number(unavailable) == 0 {
-      report(
-        .invalid, "maxUnavailable", value: GoStringFormatting.formatIntOrString(unavailable),
-        "cannot be 0")
+      invalid("maxUnavailable", amount: unavailable, "cannot be 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
   }
@@ -258,17 +248,12 @@ extension Validator {
   }
 
   mutating func validateControllerRevision(_ object: JSONObject) {
-    if object["data"] == nil || object["data"]?.isNull == true {
-      required("data", "data is mandatory")
-    }
+    if object["data"]?.isNull != false { required("data", "data is mandatory") }
     validateNonnegative("revision", AppsV1.ControllerRevision(object).revision)
   }
 
   mutating func validateControllerRevisionUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["data"] != old["data"] else { return }
-    report(
-      .invalid, "data",
-      value: GoStringFormatting.formatStruct("runtime.RawExtension", object["data"]),
-      "field is immutable")
+    invalid("data", object["data"], as: "runtime.RawExtension", "field is immutable")
   }
 }

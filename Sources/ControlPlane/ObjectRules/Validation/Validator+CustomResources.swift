@@ -19,10 +19,7 @@ extension Validator {
       validator.requireOneOf(["Cluster", "Namespaced"], "scope", of: spec)
       validator.validateDefinitionVersions(versions)
       validator.within("names") { validator in
-        for field in ["plural", "singular", "kind", "listKind"]
-        where (names[field]?.string ?? "").isEmpty {
-          validator.required(field)
-        }
+        validator.requireStrings(["plural", "singular", "kind", "listKind"], of: names)
         validator.validateDefinitionNames(names)
       }
       validator.validateSharedParts(of: versions)
@@ -98,9 +95,7 @@ extension Validator {
       return
     }
     if let client {
-      var hook = JSONObject()
-      hook["webhookClientConfig"] = client
-      validateClientConfiguration(of: hook, field: "webhookClientConfig")
+      validateClientConfiguration("webhookClientConfig", client)
     } else {
       required("webhookClientConfig", "required when strategy is set to Webhook")
     }
@@ -113,9 +108,8 @@ extension Validator {
     if versions.isEmpty {
       required("conversionReviewVersions")
     } else if seen.isDisjoint(with: ["v1", "v1beta1"]) {
-      report(
-        .invalid, "conversionReviewVersions", value: GoStringFormatting.formatList(versions),
-        "must include at least one of v1, v1beta1")
+      invalid(
+        "conversionReviewVersions", list: versions, "must include at least one of v1, v1beta1")
     }
   }
 
@@ -132,9 +126,7 @@ extension Validator {
     let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
     let known = Set(stored)
     for name in storage.prefix(8) where !known.contains(name) {
-      report(
-        .invalid, field, value: GoStringFormatting.formatList(stored),
-        "must have the storage version \(name)")
+      invalid(field, list: stored, "must have the storage version \(name)")
     }
     let names = Set(versions.map { $0["name"]?.string ?? "" })
     for (index, name) in stored.enumerated() where !names.contains(name) {

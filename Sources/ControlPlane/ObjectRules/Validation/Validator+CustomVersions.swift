@@ -173,9 +173,6 @@ extension Validator {
         if !seen.insert(path).inserted { validator.duplicate("jsonPath", path) }
       }
     }
-    guard seen.count > Self.selectableFieldsMax else { return }
-    report(
-      .tooMany, "selectableFields", value: "\(seen.count)",
-      "must have at most \(Self.selectableFieldsMax) items")
+    validateCount("selectableFields", seen.count, atMost: Self.selectableFieldsMax)
   }
 }

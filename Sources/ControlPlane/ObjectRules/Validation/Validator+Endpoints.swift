@@ -80,13 +80,8 @@ extension Validator {
     _ addresses: [String], _ type: String, isOnNode: Bool
   ) {
     within("addresses") { validator in
-      if addresses.isEmpty {
-        validator.required(nil, "must contain at least 1 address")
-      } else if addresses.count > Self.addressesMax {
-        validator.report(
-          .tooMany, value: String(addresses.count),
-          "must have at most \(Self.addressesMax) items")
-      }
+      if addresses.isEmpty { validator.required(nil, "must contain at least 1 address") }
+      validator.validateCount(nil, addresses.count, atMost: Self.addressesMax)
       // Kubernetes reports the path of the list, not of the element.
       for text in addresses {
         switch type {

@@ -59,9 +59,7 @@ extension Validator {
       }
       forbidden(field, "may not have other entries beside `*`")
     }
-    forEachString("verbs", of: rule) {
-      if !Self.flowVerbs.contains($1) { $0.unsupported(nil, $1, Self.flowVerbs) }
-    }
+    forEachString("verbs", of: rule) { $0.validateOneOf(Self.flowVerbs, nil, $1) }
   }
 
   private mutating func validateFlowSubject(_ subject: JSONObject) {

@@ -63,9 +63,8 @@ extension Validator {
       if spec.completionMode == "Indexed" {
         within("successPolicy") { $0.validateSuccessPolicy(policy, spec) }
       } else {
-        report(
-          .invalid, "successPolicy",
-          value: GoStringFormatting.formatStruct("batch.SuccessPolicy", policy.value),
+        invalid(
+          "successPolicy", policy.value, as: "batch.SuccessPolicy",
           "requires indexed completion mode")
       }
     }
@@ -107,13 +106,10 @@ extension Validator {
       validator.requireEnum(["False", "True", "Unknown"], "status", pattern.status)
     }
     if codes != nil, !conditions.isEmpty {
-      report(
-        .invalid, nil, value: nil,
-        "specifying both OnExitCodes and OnPodConditions is not supported")
+      report(.invalid, nil, "specifying both OnExitCodes and OnPodConditions is not supported")
     }
     if codes == nil, conditions.isEmpty {
-      report(
-        .invalid, nil, value: nil, "specifying one of OnExitCodes and OnPodConditions is required")
+      report(.invalid, nil, "specifying one of OnExitCodes and OnPodConditions is required")
     }
   }
 

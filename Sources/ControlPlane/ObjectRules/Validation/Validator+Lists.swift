@@ -5,7 +5,7 @@ import Objects
 extension Validator {
   /// Returns whether the list is short enough.
   @discardableResult
-  mutating func validateCount(_ field: String, _ count: Int, atMost limit: Int) -> Bool {
+  mutating func validateCount(_ field: String?, _ count: Int, atMost limit: Int) -> Bool {
     if count <= limit { return true }
     report(.tooMany, field, value: String(count), "must have at most \(limit) items")
     return false
@@ -46,6 +46,25 @@ extension Validator {
   mutating func validateTypedReference(_ reference: JSONObject) {
     validateSubdomain("apiGroup", reference["apiGroup"]?.string)
     requireStrings(["kind", "name"], of: reference)
+  }
+
+  /// Runs `body` for the first of `fields` that is an object, and reports an error unless there is
+  /// exactly one. `noun` names such a field in the errors.
+  mutating func requireOneObject(
+    of fields: [String], in parent: JSONObject, _ noun: String,
+    _ body: (inout Validator, String, JSONObject) -> Void
+  ) {
+    var isFound = false
+    for field in fields {
+      guard let object = parent[field]?.object else { continue }
+      if isFound {
+        forbidden(field, "may not specify more than 1 \(noun)")
+      } else {
+        body(&self, field, object)
+      }
+      isFound = true
+    }
+    if !isFound { required(nil, "must specify a \(noun)") }
   }
 
   /// Returns the one field that is set. Reports an error unless exactly one is set.

@@ -68,8 +68,8 @@ extension Validator {
           validator.invalid(field, "", "\(field) must not be empty")
         }
         if version == "v1", owner.kind == "Event" {
-          validator.report(
-            .invalid, value: GoStringFormatting.formatStruct("v1.OwnerReference", owner.value),
+          validator.invalid(
+            nil, owner.value, as: "v1.OwnerReference",
             "\(version), Kind=Event is disallowed from being an owner")
         }
       }
@@ -100,9 +100,9 @@ extension Validator {
       }
     }
     if finalizers.contains("orphan"), finalizers.contains("foregroundDeletion") {
-      report(
-        .invalid, "finalizers", value: GoStringFormatting.formatList(finalizers),
-        "finalizer orphan and foregroundDeletion cannot be both set")
+      invalid(
+        "finalizers", list: finalizers, "finalizer orphan and foregroundDeletion cannot be both set"
+      )
     }
   }
 

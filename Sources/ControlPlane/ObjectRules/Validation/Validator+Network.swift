@@ -26,9 +26,7 @@ extension Validator {
     within("spec") { validator in
       validator.ifObject("defaultBackend", spec.defaultBackend) { $0.validateBackend($1) }
       validator.forEach("tls", spec.tls) { validator, tls in
-        validator.forEach("hosts", tls.hosts) { validator, host in
-          validator.invalid(nil, host, Self.hostErrors(host))
-        }
+        validator.forEach("hosts", tls.hosts) { $0.invalid(nil, $1, Self.hostErrors($1)) }
         if !tls.secretName.isEmpty { validator.validateSubdomain("secretName", tls.secretName) }
       }
       validator.forEach("rules", spec.rules) { $0.validateIngressRule($1) }
@@ -148,10 +146,7 @@ extension Validator {
             "[]networking.PolicyType{\(types.map(GoStringFormatting.quoted).joined(separator: ", "))}",
           "may not specify more than two policyTypes")
       }
-      validator.forEach("policyTypes", spec.policyTypes) { validator, type in
-        let supported = ["Ingress", "Egress"]
-        if !supported.contains(type) { validator.unsupported(nil, type, supported) }
-      }
+      validator.forEach("policyTypes", types) { $0.validateOneOf(["Ingress", "Egress"], nil, $1) }
     }
   }
 

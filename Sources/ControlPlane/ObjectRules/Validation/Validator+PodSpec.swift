@@ -20,7 +20,7 @@ extension Validator {
     ifObject("affinity", spec.affinity) { $0.validateAffinity($1) }
     validateDNSConfig(of: spec)
     forEach("readinessGates", spec.readinessGates) { validator, gate in
-      validator.validateLabelName("conditionType", gate.conditionType)
+      validator.validateQualifiedName("conditionType", gate.conditionType)
     }
     validateSchedulingGates(of: spec)
     validateTopologySpread(spec)
@@ -46,10 +46,7 @@ extension Validator {
 
   /// Validates the names of referenced nodes, accounts and classes, and the pod's hostname.
   private mutating func validatePodNames(of spec: CoreV1.PodSpec) {
-    let subdomains = [
-      "serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName",
-    ]
-    for field in subdomains {
+    for field in ["serviceAccountName", "nodeName", "priorityClassName", "runtimeClassName"] {
       guard let name = spec.json[field]?.string, !name.isEmpty else { continue }
       invalid(field, name, NameSyntax.validateSubdomain(name))
     }
@@ -70,27 +67,20 @@ extension Validator {
   }
 
   private mutating func validateDNSConfig(of spec: CoreV1.PodSpec) {
-    let config = spec.dnsConfig
-    if spec.dnsPolicy == "None" {
-      if let config {
-        if config.nameservers.isEmpty {
-          required(
-            "dnsConfig.nameservers",
-            "must provide at least one DNS nameserver when `dnsPolicy` is None")
-        }
-      } else {
-        required("dnsConfig", "must provide `dnsConfig` when `dnsPolicy` is None")
-      }
+    let isRequired = spec.dnsPolicy == "None"
+    if isRequired, spec.dnsConfig == nil {
+      required("dnsConfig", "must provide `dnsConfig` when `dnsPolicy` is None")
     }
-    guard let config else { return }
-    within("dnsConfig") { validator in
+    ifObject("dnsConfig", spec.dnsConfig) { validator, config in
       let servers = config.nameservers
-      if servers.count > 3 {
-        validator.report(
-          .invalid, "nameservers", value: GoStringFormatting.formatList(servers),
-          "must not have more than 3 nameservers")
+      if isRequired, servers.isEmpty {
+        validator.required(
+          "nameservers", "must provide at least one DNS nameserver when `dnsPolicy` is None")
       }
-      validator.forEach("nameservers", config.nameservers) { validator, text in
+      if servers.count > 3 {
+        validator.invalid("nameservers", list: servers, "must not have more than 3 nameservers")
+      }
+      validator.forEach("nameservers", servers) { validator, text in
         if !AddressSyntax.isAddress(text) { validator.reportInvalidAddress(text) }
       }
       validator.forEach("options", config.options) { validator, option in

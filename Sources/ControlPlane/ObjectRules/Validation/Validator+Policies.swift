@@ -182,8 +182,7 @@ extension Validator {
     let field = "validationActions"
     var seen: Set<String> = []
     forEachString(field, of: spec) { validator, action in
-      let supported = ["Audit", "Deny", "Warn"]
-      if !supported.contains(action) { validator.unsupported(nil, action, supported) }
+      validator.validateOneOf(["Audit", "Deny", "Warn"], nil, action)
       if !seen.insert(action).inserted { validator.duplicate(nil, action) }
     }
     if seen.isEmpty { required(field, "at least one validation action is required") }

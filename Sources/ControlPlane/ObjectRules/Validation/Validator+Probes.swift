@@ -62,33 +62,22 @@ extension Validator {
   private static let handlers = ["exec", "httpGet", "tcpSocket", "grpc", "sleep"]
 
   private mutating func validateHandler(_ handler: JSONObject) {
-    var count = 0
-    for field in Self.handlers {
-      guard let action = handler[field]?.object else { continue }
-      count += 1
-      guard count == 1 else {
-        forbidden(field, "may not specify more than 1 handler type")
-        continue
-      }
-      within(field) { validator in
+    requireOneObject(of: Self.handlers, in: handler, "handler type") { validator, field, action in
+      validator.within(field) { validator in
         switch field {
-        case "exec":
-          if CoreV1.ExecAction(action).command.isEmpty { validator.required("command") }
+        case "exec": if CoreV1.ExecAction(action).command.isEmpty { validator.required("command") }
         case "httpGet": validator.validateHTTPGet(.init(action))
         case "sleep": break
         default: validator.validatePortNumberOrName("port", CoreV1.TCPSocketAction(action).port)
         }
       }
     }
-    if count == 0 { required(nil, "must specify a handler type") }
   }
 
   private mutating func validateHTTPGet(_ action: CoreV1.HTTPGetAction) {
     if action.path.isEmpty { required("path") }
     validatePortNumberOrName("port", action.port)
-    let scheme = action.scheme
-    let supported = ["HTTP", "HTTPS"]
-    if !supported.contains(scheme) { unsupported("scheme", scheme, supported) }
+    validateOneOf(["HTTP", "HTTPS"], "scheme", action.scheme)
     for header in action.httpHeaders {
       let name = header.name
       guard name.isEmpty || !name.utf8.allSatisfy(Self.isInHeaderName) else { continue }

@@ -23,8 +23,7 @@ extension Validator {
       for member in amounts.members {
         validator.within(key: member.name) { validator in
           validator.validateResourceName(
-            member.name, "resource type", ResourceNames.isStandardForQuota,
-            "must be a standard resource for quota")
+            member.name, for: "quota", ResourceNames.isStandardForQuota)
           validator.validateAmount(member.value, of: member.name)
         }
       }
@@ -32,17 +31,14 @@ extension Validator {
   }
 
   /// Kubernetes prints resource names without quotes in errors.
-  private mutating func validateResourceName(
-    _ name: String, _ category: String, _ isAllowed: (String) -> Bool, _ detail: String
-  ) {
-    for message in NameSyntax.validateQualifiedName(name) {
-      report(.invalid, value: name, message)
+  mutating func validateResourceName(_ name: String, for use: String, _ isAllowed: (String) -> Bool)
+  {
+    for message in NameSyntax.validateQualifiedName(name) { report(.invalid, value: name, message) }
+    guard !ResourceNames.isQualified(name), !isAllowed(name) else { return }
+    if !ResourceNames.isStandard(name) {
+      report(.invalid, value: name, "must be a standard resource type or fully qualified")
     }
-    guard !ResourceNames.isQualified(name) else { return }
-    if !ResourceNames.isStandard(name), !isAllowed(name) {
-      report(.invalid, value: name, "must be a standard \(category) or fully qualified")
-    }
-    if !isAllowed(name) { report(.invalid, value: name, detail) }
+    report(.invalid, value: name, "must be a standard resource for \(use)")
   }
 
   private static let scopes = [
@@ -204,15 +200,12 @@ extension Validator {
   // MARK: - Priorities
 
   private static let userPriorityMax: Int64 = 1_000_000_000
-  private static let systemPriorities: [String: Int64] = [
-    "system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000,
-  ]
 
   mutating func validatePriorityClass(_ object: JSONObject) {
     let name = AnyKind.Object(object).metadata.name
     let value = object["value"]?.int64 ?? 0
     if name.hasPrefix("system-") {
-      if Self.systemPriorities[name] != value {
+      if !PodClassAdmission.system.contains(where: { $0.name == name && $0.value == value }) {
         forbidden(
           "metadata.name",
           "priority class names with 'system-' prefix are reserved for system use only. "

@@ -31,13 +31,12 @@ extension Validator {
     let paths = rule.nonResourceURLs
     if !paths.isEmpty {
       if isNamespaced {
-        report(
-          .invalid, "nonResourceURLs", value: GoStringFormatting.formatList(paths),
-          "namespaced rules cannot apply to non-resource URLs")
+        invalid(
+          "nonResourceURLs", list: paths, "namespaced rules cannot apply to non-resource URLs")
       }
       if !rule.apiGroups.isEmpty || !rule.resources.isEmpty || !rule.resourceNames.isEmpty {
-        report(
-          .invalid, "nonResourceURLs", value: GoStringFormatting.formatList(paths),
+        invalid(
+          "nonResourceURLs", list: paths,
           "rules cannot apply to both regular resources and non-resource URLs")
       }
       return
@@ -54,10 +53,9 @@ extension Validator {
     let binding = RBACV1.ClusterRoleBinding(object)
     let role = binding.roleRef
     within("roleRef") { validator in
-      let group = role.apiGroup
-      if group != Self.rbacGroup { validator.unsupported("apiGroup", group, [Self.rbacGroup]) }
+      validator.validateOneOf([Self.rbacGroup], "apiGroup", role.apiGroup)
       let kinds = isNamespaced ? ["Role", "ClusterRole"] : ["ClusterRole"]
-      if !kinds.contains(role.kind) { validator.unsupported("kind", role.kind, kinds) }
+      validator.validateOneOf(kinds, "kind", role.kind)
       validator.requireName("name", role.name, NameSyntax.validatePathSegment)
     }
     forEach("subjects", binding.subjects) { $0.validateSubject($1, isNamespaced: isNamespaced) }
@@ -72,17 +70,13 @@ extension Validator {
       if !name.isEmpty { invalid("name", name, NameSyntax.validateSubdomain(name)) }
       if !group.isEmpty { unsupported("apiGroup", group, [""]) }
       if !isNamespaced, subject.namespace.isEmpty { required("namespace") }
-    case "User", "Group":
-      if group != Self.rbacGroup { unsupported("apiGroup", group, [Self.rbacGroup]) }
+    case "User", "Group": validateOneOf([Self.rbacGroup], "apiGroup", group)
     case let kind: unsupported("kind", kind, ["ServiceAccount", "User", "Group"])
     }
   }
 
   mutating func validateRoleBindingUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["roleRef"] != old["roleRef"] else { return }
-    report(
-      .invalid, "roleRef",
-      value: GoStringFormatting.formatStruct("rbac.RoleRef", object["roleRef"]),
-      "cannot change roleRef")
+    invalid("roleRef", object["roleRef"], as: "rbac.RoleRef", "cannot change roleRef")
   }
 }

@@ -80,7 +80,7 @@ extension Validator {
     }
     validateCount("tolerations", request.tolerations.count, atMost: 16)
     forEach("tolerations", request.tolerations) { validator, toleration in
-      if toleration.json["key"] != nil { validator.validateLabelName("key", toleration.key) }
+      if toleration.json["key"] != nil { validator.validateQualifiedName("key", toleration.key) }
       validator.validateOneOf(["Equal", "Exists"], "operator", of: toleration.json)
       validator.validateOneOf(["NoExecute", "NoSchedule", "None"], "effect", of: toleration.json)
       if toleration.operator == "Exists", let value = toleration.json["value"]?.string {
@@ -135,9 +135,8 @@ extension Validator {
   // MARK: - Status
 
   mutating func validateResourceClaimStatus(_ json: JSONObject) {
-    let (status, before) = (
-      ResourceV1.ResourceClaimStatus(json), ResourceV1.ResourceClaim(old ?? JSONObject())
-    )
+    let status = ResourceV1.ResourceClaimStatus(json)
+    let before = ResourceV1.ResourceClaim(old ?? JSONObject())
     validateCount("reservedFor", status.reservedFor.count, atMost: 256)
     var uids: Set<String> = []
     forEach("reservedFor", status.reservedFor) { validator, consumer in
@@ -207,8 +206,7 @@ extension Validator {
           nil, name, "must have either `resourceClaimName` or `resourceClaimTemplateName`")
       }
       for field in fields {
-        let target = claim.json[field]?.string ?? ""
-        validator.invalid(field, target, NameSyntax.validateSubdomain(target))
+        validator.validateSubdomain(field, claim.json[field]?.string ?? "")
       }
     }
     for (list, containers) in spec.containerLists.reversed() {

@@ -92,7 +92,7 @@ extension Validator {
     }
     validateCount("taints", device.taints.count, atMost: 16)
     forEach("taints", device.taints) { validator, taint in
-      validator.validateLabelName("key", taint.key)
+      validator.validateQualifiedName("key", taint.key)
       validator.requireOneOf(["NoExecute", "NoSchedule", "None"], "effect", taint.effect)
     }
     validateCount("consumesCounters", device.consumesCounters.count, atMost: 2)

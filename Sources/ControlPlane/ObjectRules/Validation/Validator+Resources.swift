@@ -58,9 +58,7 @@ extension Validator {
         unsupported("\(field)[\(name)]", name, ["cpu", "memory"])
       }
     }
-    let (requests, limits) = (
-      ResourceSums(podLevel.requests.value), ResourceSums(podLevel.limits.value)
-    )
+    let (requests, limits) = (ResourceSums(podLevel.requests), ResourceSums(podLevel.limits))
     let sums = PodResourceTotals.sumOfContainers("requests", spec.value)
     for name in requests.names {
       guard let request = requests[name], let sum = sums[name], sum > request else { continue }
@@ -88,17 +86,7 @@ extension Validator {
     }
   }
 
-  /// Kubernetes prints resource names without quotes.
   mutating func validateContainerResource(_ name: String) {
-    for message in NameSyntax.validateQualifiedName(name) {
-      report(.invalid, value: name, message)
-    }
-    guard !ResourceNames.isQualified(name) else { return }
-    if !ResourceNames.isStandard(name) {
-      report(.invalid, value: name, "must be a standard resource type or fully qualified")
-    }
-    if !ResourceNames.isStandardForContainers(name) {
-      report(.invalid, value: name, "must be a standard resource for containers")
-    }
+    validateResourceName(name, for: "containers", ResourceNames.isStandardForContainers)
   }
 }

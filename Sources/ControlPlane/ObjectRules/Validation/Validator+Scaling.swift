@@ -180,9 +180,7 @@ extension Validator {
     validateOneOf(["Disabled", "Max", "Min"], "selectPolicy", rules.selectPolicy)
     if rules.policies.isEmpty { required("policies", "must specify at least one Policy") }
     forEach("policies", rules.policies) { validator, policy in
-      if policy.type != "Pods", policy.type != "Percent" {
-        validator.unsupported("type", policy.type, ["Percent", "Pods"])
-      }
+      validator.validateOneOf(["Percent", "Pods"], "type", policy.type)
       let period = policy.periodSeconds
       for (field, number) in [("value", policy.value), ("periodSeconds", period)] {
         if number <= 0 { validator.invalid(field, number, "must be greater than zero") }
@@ -199,9 +197,8 @@ extension Validator {
   mutating func validatePodDisruptionBudget(_ object: JSONObject) {
     let spec = PolicyV1.PodDisruptionBudget(object).spec
     if spec.minAvailable != nil, spec.maxUnavailable != nil {
-      report(
-        .invalid, "spec",
-        value: GoStringFormatting.formatStruct("policy.PodDisruptionBudgetSpec", spec.value),
+      invalid(
+        "spec", spec.value, as: "policy.PodDisruptionBudgetSpec",
         "minAvailable and maxUnavailable cannot be both set")
     }
     within("spec") { validator in

@@ -11,7 +11,7 @@ extension Validator {
     validateLabels("matchLabels", selector.matchLabels)
     forEach("matchExpressions", selector.matchExpressions) { validator, requirement in
       validator.validateSelectorOperator(of: requirement)
-      validator.validateLabelName("key", requirement.key)
+      validator.validateQualifiedName("key", requirement.key)
       validator.forEach("values", requirement.values) {
         $0.invalid(nil, $1, NameSyntax.validateLabelValue($1))
       }
@@ -26,10 +26,6 @@ extension Validator {
       if !values.isEmpty { forbidden("values", Self.valuesForbiddenMessage) }
     case let other: invalid("operator", other, "not a valid selector operator")
     }
-  }
-
-  mutating func validateLabelName(_ field: String, _ name: String) {
-    invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
   mutating func validateAffinity(_ affinity: CoreV1.Affinity) {
@@ -79,14 +75,13 @@ extension Validator {
   private mutating func validateNodeSelectorTerm(_ term: CoreV1.NodeSelectorTerm) {
     forEach("matchExpressions", term.matchExpressions) { validator, requirement in
       validator.validateNodeRequirement(requirement)
-      validator.validateLabelName("key", requirement.key)
+      validator.validateQualifiedName("key", requirement.key)
     }
     forEach("matchFields", term.matchFields) { validator, requirement in
       if requirement.values.count != 1 {
         validator.required(
           "values",
-          "must be only one value when `operator` is 'In' or 'NotIn' for node field "
-            + "selector")
+          "must be only one value when `operator` is 'In' or 'NotIn' for node field selector")
       }
       if requirement.key != "metadata.name" {
         validator.invalid("key", requirement.key, "not a valid field selector key")
@@ -121,7 +116,7 @@ extension Validator {
       invalid("namespace", namespace, NameSyntax.validateDNSLabel(namespace))
     }
     if term.topologyKey.isEmpty { required("topologyKey", "can not be empty") }
-    validateLabelName("topologyKey", term.topologyKey)
+    validateQualifiedName("topologyKey", term.topologyKey)
   }
 
   mutating func validateTopologySpread(_ spec: CoreV1.PodSpec) {
@@ -132,13 +127,11 @@ extension Validator {
       if constraint.topologyKey.isEmpty {
         validator.required("topologyKey", "can not be empty")
       } else {
-        validator.validateLabelName("topologyKey", constraint.topologyKey)
+        validator.validateQualifiedName("topologyKey", constraint.topologyKey)
       }
       let unsatisfiable = constraint.whenUnsatisfiable
-      let supported = ["DoNotSchedule", "ScheduleAnyway"]
-      if !supported.contains(unsatisfiable) {
-        validator.unsupported("whenUnsatisfiable", unsatisfiable, supported)
-      }
+      validator.validateOneOf(
+        ["DoNotSchedule", "ScheduleAnyway"], "whenUnsatisfiable", unsatisfiable)
       let key = constraint.topologyKey
       if !seen.insert([key, unsatisfiable]).inserted {
         validator.duplicate("{topologyKey, whenUnsatisfiable}", "{\(key), \(unsatisfiable)}")
@@ -166,7 +159,7 @@ extension Validator {
     forEach("tolerations", tolerations) { validator, toleration in
       let (key, operation) = (toleration.key, toleration.operator)
       let (value, effect) = (toleration.value, toleration.effect)
-      if !key.isEmpty { validator.validateLabelName("key", key) }
+      if !key.isEmpty { validator.validateQualifiedName("key", key) }
       if key.isEmpty, operation != "Exists" {
         validator.invalid(
           "operator", operation,
@@ -189,9 +182,7 @@ extension Validator {
         }
       default: validator.unsupported("operator", operation, ["Equal", "Exists"])
       }
-      if !effect.isEmpty, !Self.taintEffects.contains(effect) {
-        validator.unsupported("effect", effect, Self.taintEffects)
-      }
+      if !effect.isEmpty { validator.validateOneOf(Self.taintEffects, "effect", effect) }
     }
   }
 }

@@ -44,7 +44,4 @@ extension Validator {
     }
   }
 
-  mutating func validateRuntimeClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    validateImmutable("handler", of: object, replacing: old)
-  }
 }

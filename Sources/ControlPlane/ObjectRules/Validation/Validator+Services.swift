@@ -230,15 +230,12 @@ extension Validator {
     guard spec.type != "ExternalName", before.type != "ExternalName",
       !(spec.isHeadless && before.isHeadless), !before.addresses.isEmpty
     else { return }
-    let value = GoStringFormatting.formatList(spec.addresses)
-    let detail = "may not change once set"
     guard !spec.addresses.isEmpty else {
-      return report(
-        .invalid, "clusterIPs[0]", value: value, "primary clusterIP can not be unset")
+      return invalid("clusterIPs[0]", list: [], "primary clusterIP can not be unset")
     }
     for (position, pair) in zip(spec.addresses, before.addresses).enumerated()
     where pair.0 != pair.1 {
-      report(.invalid, "clusterIPs[\(position)]", value: value, detail)
+      invalid("clusterIPs[\(position)]", list: spec.addresses, "may not change once set")
     }
   }
 }

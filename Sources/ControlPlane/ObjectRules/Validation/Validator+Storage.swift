@@ -10,9 +10,7 @@ extension Validator {
 
   private mutating func validateAccessModes(_ modes: [String], _ missingMessage: String) {
     if modes.isEmpty { required("accessModes", missingMessage) }
-    for mode in modes where !Self.accessModes.contains(mode) {
-      unsupported("accessModes", mode, Self.accessModes)
-    }
+    for mode in modes { validateOneOf(Self.accessModes, "accessModes", mode) }
     if modes.contains("ReadWriteOncePod"), modes.contains(where: { $0 != "ReadWriteOncePod" }) {
       forbidden("accessModes", "may not use ReadWriteOncePod with other access modes")
     }
@@ -167,20 +165,13 @@ extension Validator {
   }
 
   private mutating func validateVolumeSource(of spec: CoreV1.PersistentVolumeSpec) {
-    var count = 0
-    for field in Self.volumeSources {
-      guard let source = spec.json[field]?.object else { continue }
-      count += 1
-      guard count == 1 else {
-        forbidden(field, "may not specify more than 1 volume type")
-        continue
-      }
+    requireOneObject(of: Self.volumeSources, in: spec.json, "volume type") {
+      validator, field, source in
       if field == "local", spec.nodeAffinity?.required == nil {
-        required("nodeAffinity", "Local volume requires node affinity")
+        validator.required("nodeAffinity", "Local volume requires node affinity")
       }
-      within(field) { $0.validatePersistentSource(field, source) }
+      validator.within(field) { $0.validatePersistentSource(field, source) }
     }
-    if count == 0 { required(nil, "must specify a volume type") }
   }
 
   private mutating func validatePersistentSource(_ field: String, _ source: JSONObject) {
@@ -210,9 +201,7 @@ extension Validator {
     if name.utf8.count > 63 {
       report(.tooLong, field, "may not be more than 63 bytes")
     }
-    for message in NameSyntax.validateSubdomain(name.lowercased()) {
-      invalid(field, name, message)
-    }
+    invalid(field, name, NameSyntax.validateSubdomain(name.lowercased()))
   }
 
   mutating func validatePersistentVolumeUpdate(_ object: JSONObject, replacing old: JSONObject) {

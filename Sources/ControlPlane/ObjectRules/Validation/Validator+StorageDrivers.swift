@@ -6,12 +6,8 @@ import Objects
 extension Validator {
   mutating func validateStorageClass(_ object: JSONObject) {
     let storageClass = StorageV1.StorageClass(object)
-    if storageClass.provisioner.isEmpty {
-      required("provisioner")
-    } else {
-      invalid(
-        "provisioner", storageClass.provisioner,
-        NameSyntax.validateQualifiedName(storageClass.provisioner.lowercased()))
+    requireName("provisioner", storageClass.provisioner) {
+      NameSyntax.validateQualifiedName($0.lowercased())
     }
     validateParameterNames(of: object)
     validateOneOf(["Delete", "Retain"], "reclaimPolicy", storageClass.reclaimPolicy)
@@ -20,7 +16,7 @@ extension Validator {
     forEach("allowedTopologies", storageClass.allowedTopologies) { validator, term in
       validator.forEach("matchLabelExpressions", term.matchLabelExpressions) {
         validator, expression in
-        validator.validateLabelName("key", expression.key)
+        validator.validateQualifiedName("key", expression.key)
         if expression.values.isEmpty { validator.required("values") }
       }
     }
@@ -32,7 +28,7 @@ extension Validator {
 
   mutating func validateStorageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
     let (after, before) = (StorageV1.StorageClass(object), StorageV1.StorageClass(old))
-    // The built-in class  is recreated as soon as it is deleted, so only an update can replace it.
+    // The built-in class is recreated as soon as it is deleted, so only an update can replace it.
     let isBuiltIn =
       before.metadata.name == DefaultStorageClass.builtIn
       && before.provisioner == DefaultStorageClass.builtInProvisioner
@@ -64,9 +60,8 @@ extension Validator {
     validateDriverName("metadata.name", StorageV1.CSIDriver(object).metadata.name)
     within("spec") { validator in
       let spec = StorageV1.CSIDriver(object).spec
-      validator.forEach("volumeLifecycleModes", spec.volumeLifecycleModes) { validator, mode in
-        let supported = ["Ephemeral", "Persistent"]
-        if !supported.contains(mode) { validator.unsupported(nil, mode, supported) }
+      validator.forEach("volumeLifecycleModes", spec.volumeLifecycleModes) {
+        $0.validateOneOf(["Ephemeral", "Persistent"], nil, $1)
       }
       validator.validateOneOf(
         ["ReadWriteOnceWithFSType", "None", "File"], "fsGroupPolicy", spec.fsGroupPolicy)
@@ -116,23 +111,18 @@ extension Validator {
           if volume.csi == nil { validator.required("csi") }
         }
       }
-      let node = spec.nodeName
-      validator.invalid("nodeName", node, NameSyntax.validateSubdomain(node))
+      validator.validateSubdomain("nodeName", spec.nodeName)
     }
   }
 
   mutating func validateVolumeAttachmentUpdate(_ object: JSONObject, replacing old: JSONObject) {
     guard object["spec"] != old["spec"] else { return }
-    report(
-      .invalid, "spec",
-      value: GoStringFormatting.formatStruct("storage.VolumeAttachmentSpec", object["spec"]),
-      "field is immutable")
+    invalid("spec", object["spec"], as: "storage.VolumeAttachmentSpec", "field is immutable")
   }
 
   mutating func validateCSIStorageCapacity(_ object: JSONObject) {
     let capacity = StorageV1.CSIStorageCapacity(object)
-    let name = capacity.storageClassName
-    invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
+    validateSubdomain("storageClassName", capacity.storageClassName)
     for field in ["capacity", "maximumVolumeSize"] {
       if let quantity = Quantity(json: object[field]), quantity.isNegative {
         invalid(field, quantity.description, "must be greater than or equal to 0")
@@ -142,8 +132,7 @@ extension Validator {
   }
 
   mutating func validateCSIStorageCapacityUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    for field in ["nodeTopology", "storageClassName"] where object[field] != old[field] {
-      report(.invalid, field, value: object[field]?.text() ?? "null", "field is immutable")
-    }
+    validateImmutableValue("nodeTopology", of: object, replacing: old)
+    validateImmutableValue("storageClassName", of: object, replacing: old)
   }
 }

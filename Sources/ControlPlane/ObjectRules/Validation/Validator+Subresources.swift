@@ -58,19 +58,12 @@ extension Validator {
   ) {
     let byName = Dictionary(grouping: spec.ephemeralContainers) { $0.name }
     for container in old.ephemeralContainers {
-      guard let current = byName[container.name]?.first else {
-        forbidden(
-          "ephemeralContainers",
-          "existing ephemeral containers \(GoStringFormatting.quoted(container.name)) may not be removed\n"
-        )
-        continue
-      }
-      if current != container {
-        forbidden(
-          "ephemeralContainers",
-          "existing ephemeral containers \(GoStringFormatting.quoted(container.name)) may not be changed\n"
-        )
-      }
+      let current = byName[container.name]?.first
+      guard current != container else { continue }
+      let name = GoStringFormatting.quoted(container.name)
+      let change = current == nil ? "removed" : "changed"
+      forbidden(
+        "ephemeralContainers", "existing ephemeral containers \(name) may not be \(change)\n")
     }
   }
 

@@ -18,30 +18,16 @@ extension Validator {
     var volumes = PodVolumeNames()
     forEach("volumes", spec.volumes) { validator, volume in
       let name = volume.name
-      validator.validateSource(of: volume)
-      if name.isEmpty {
-        validator.required("name")
-        return
+      validator.requireOneObject(of: Self.sources, in: volume.json, "volume type") {
+        validator, field, source in
+        validator.within(field) { $0.validateVolumeSource(field, source) }
       }
+      if name.isEmpty { return validator.required("name") }
       let messages = NameSyntax.validateDNSLabel(name)
       validator.invalid("name", name, messages)
       if messages.isEmpty, !volumes.insert(volume) { validator.duplicate("name", name) }
     }
     return volumes
-  }
-
-  private mutating func validateSource(of volume: CoreV1.Volume) {
-    var count = 0
-    for field in Self.sources {
-      guard let source = volume.json[field]?.object else { continue }
-      count += 1
-      guard count == 1 else {
-        forbidden(field, "may not specify more than 1 volume type")
-        continue
-      }
-      within(field) { $0.validateVolumeSource(field, source) }
-    }
-    if count == 0 { required(nil, "must specify a volume type") }
   }
 
   /// The current path must be the source's field.
@@ -53,23 +39,18 @@ extension Validator {
       }
     case "hostPath": validateHostPath(.init(source))
     case "secret":
-      if CoreV1.SecretVolumeSource(source).secretName.isEmpty { required("secretName") }
+      requireStrings(["secretName"], of: source)
       validateFiles(of: .init(source))
     case "configMap": validateNamedFiles(of: .init(source))
     case "nfs":
-      if (source["server"]?.string ?? "").isEmpty { required("server") }
+      requireStrings(["server", "path"], of: source)
       let path = source["path"]?.string ?? ""
-      if path.isEmpty { required("path") }
       if !path.hasPrefix(bytes: "/") { invalid("path", path, "must be an absolute path") }
-    case "persistentVolumeClaim":
-      if CoreV1.PersistentVolumeClaimVolumeSource(source).claimName.isEmpty {
-        required("claimName")
-      }
+    case "persistentVolumeClaim": requireStrings(["claimName"], of: source)
     case "image": validateOneOf(["Always", "IfNotPresent", "Never"], "pullPolicy", of: source)
     case "downwardAPI": validateDownwardAPI(.init(source))
     case "projected": validateProjected(.init(source))
-    case "csi", "flexVolume":
-      if (source["driver"]?.string ?? "").isEmpty { required("driver") }
+    case "csi", "flexVolume": requireStrings(["driver"], of: source)
     case "ephemeral":
       guard let template = CoreV1.EphemeralVolumeSource(source).volumeClaimTemplate else {
         return required("volumeClaimTemplate")
@@ -125,8 +106,7 @@ extension Validator {
     validateFileMode("defaultMode", source.defaultMode)
     forEach("items", source.items) { validator, item in
       validator.validateFile(at: item.path, mode: item.mode)
-      let hasField = item.fieldRef != nil
-      switch (hasField, item.resourceFieldRef) {
+      switch (item.fieldRef != nil, item.resourceFieldRef) {
       case (true, .some):
         validator.forbidden(
           nil, "fieldRef and resourceFieldRef can not be specified simultaneously")
@@ -154,14 +134,9 @@ extension Validator {
         validator.forbidden(nil, "may not specify more than 1 volume type per source")
       }
       validator.ifObject("serviceAccountToken", source.serviceAccountToken) { validator, token in
-        if let seconds = token.expirationSeconds {
-          if seconds < 600 {
-            validator.invalid(
-              "expirationSeconds", seconds, "may not specify a duration less than 10 minutes")
-          } else if seconds > 1 << 32 {
-            validator.invalid(
-              "expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds")
-          }
+        if let seconds = token.expirationSeconds, seconds < 600 || seconds > 1 << 32 {
+          let limit = seconds < 600 ? "less than 10 minutes" : "larger than 2^32 seconds"
+          validator.invalid("expirationSeconds", seconds, "may not specify a duration \(limit)")
         }
         if token.path.isEmpty { validator.required("path") }
       }

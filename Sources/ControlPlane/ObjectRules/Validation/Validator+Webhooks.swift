@@ -34,16 +34,14 @@ extension Validator {
     for field in ["namespaceSelector", "objectSelector"] {
       ifObject(field, of: hook) { $0.validateLabelSelector(.init($1)) }
     }
-    validateClientConfiguration(of: hook)
+    validateClientConfiguration("clientConfig", hook["clientConfig"])
     validateMatchConditions(Webhook(.object(hook), of: "", isMutating: false).conditions)
     let field = "admissionReviewVersions"
     let versions = (hook[field]?.array ?? []).compactMap(\.string)
     if versions.isEmpty {
       required(field, "must specify one of v1, v1beta1")
     } else if !versions.contains(where: { $0 == "v1" || $0 == "v1beta1" }) {
-      report(
-        .invalid, field, value: GoStringFormatting.formatList(versions),
-        "must include at least one of v1, v1beta1")
+      invalid(field, list: versions, "must include at least one of v1, v1beta1")
     }
   }
 
@@ -59,19 +57,12 @@ extension Validator {
           + operations.map(GoStringFormatting.quoted).joined(separator: ", ") + "}",
         "if '*' is present, must not specify other operations")
     }
-    forEachString("operations", of: rule) { validator, operation in
-      if !Self.operations.contains(operation) {
-        validator.unsupported(nil, operation, Self.operations)
-      }
-    }
-    for field in ["apiGroups", "apiVersions"] {
+    forEachString("operations", of: rule) { $0.validateOneOf(Self.operations, nil, $1) }
+    for (field, noun) in [("apiGroups", "API groups"), ("apiVersions", "API versions")] {
       let values = (rule[field]?.array ?? []).compactMap(\.string)
       if values.isEmpty { required(field) }
       if values.count > 1, values.contains("*") {
-        report(
-          .invalid, field, value: GoStringFormatting.formatList(values),
-          "if '*' is present, must not specify other "
-            + (field == "apiGroups" ? "API groups" : "API versions"))
+        invalid(field, list: values, "if '*' is present, must not specify other \(noun)")
       }
     }
     requireLists(["resources"], of: rule)
@@ -81,8 +72,8 @@ extension Validator {
     validateOneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
   }
 
-  mutating func validateClientConfiguration(of hook: JSONObject, field: String = "clientConfig") {
-    let client = hook[field]?.object ?? JSONObject()
+  mutating func validateClientConfiguration(_ field: String, _ value: JSONValue?) {
+    let client = value?.object ?? JSONObject()
     let url = client["url"]?.string
     let service = client["service"]?.object
     guard (url == nil) != (service == nil) else {

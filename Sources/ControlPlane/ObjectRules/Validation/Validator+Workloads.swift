@@ -40,10 +40,7 @@ extension Validator {
       required("selector")
     }
     guard let parsed = try? LabelSelector(json: selector?.value) else {
-      return report(
-        .invalid, "selector",
-        value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
-        "invalid label selector")
+      return invalid("selector", selector?.value, as: "v1.LabelSelector", "invalid label selector")
     }
     // ValidatePodTemplateSpecForReplicaSet.
     within("template") { validator in
@@ -113,9 +110,7 @@ extension Validator {
     let unavailable = validateCountOrPercent("maxUnavailable", rolling.maxUnavailable)
     let surge = validateCountOrPercent("maxSurge", rolling.maxSurge)
     if Self.number(unavailable) == 0, Self.number(surge) == 0 {
-      report(
-        .invalid, "maxUnavailable", value: GoStringFormatting.formatIntOrString(unavailable),
-        "may not be 0 when `maxSurge` is 0")
+      invalid("maxUnavailable", amount: unavailable, "may not be 0 when `maxSurge` is 0")
     }
     validateAtMost100Percent("maxUnavailable", unavailable)
   }
@@ -123,13 +118,9 @@ extension Validator {
   mutating func validateCountOrPercent(_ field: String, _ value: IntOrString?) -> IntOrString {
     let value = value ?? .int(0)
     switch value {
-    case .int(let number):
-      if number < 0 { invalid(field, Int64(number), "must be greater than or equal to 0") }
+    case .int(let number): validateNonnegative(field, Int64(number))
     case .string(let text):
-      if !NameSyntax.isPercent(text) {
-        report(
-          .invalid, field, value: GoStringFormatting.formatIntOrString(value), NameSyntax.percent)
-      }
+      if !NameSyntax.isPercent(text) { invalid(field, amount: value, NameSyntax.percent) }
     }
     return value
   }
@@ -147,10 +138,7 @@ extension Validator {
     // ReplicaSets and DaemonSets have the selector in the same field.
     let selector = AppsV1.Deployment(object).spec.selector
     guard selector != AppsV1.Deployment(old).spec.selector else { return }
-    report(
-      .invalid, "spec.selector",
-      value: GoStringFormatting.formatStruct("v1.LabelSelector", selector?.value),
-      "field is immutable")
+    invalid("spec.selector", selector?.value, as: "v1.LabelSelector", "field is immutable")
   }
 
   // MARK: - Status

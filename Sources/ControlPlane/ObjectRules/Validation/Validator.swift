@@ -164,6 +164,22 @@ struct Validator {
     report(.invalid, field, value: String(number), detail)
   }
 
+  /// Reports an invalid struct. `goType` is the name of its type in Kubernetes' messages.
+  @inline(never)
+  mutating func invalid(_ field: String?, _ value: JSONValue?, as goType: String, _ detail: String)
+  {
+    report(.invalid, field, value: GoStringFormatting.formatStruct(goType, value), detail)
+  }
+
+  @inline(never)
+  mutating func invalid(_ field: String, list: [String], _ detail: String) {
+    report(.invalid, field, value: GoStringFormatting.formatList(list), detail)
+  }
+
+  mutating func invalid(_ field: String, amount: IntOrString, _ detail: String) {
+    report(.invalid, field, value: GoStringFormatting.formatIntOrString(amount), detail)
+  }
+
   /// Reports one error for each message.
   @inline(never)
   mutating func invalid(_ field: String? = nil, _ text: String, _ messages: [String]) {
@@ -191,7 +207,7 @@ struct Validator {
 
   // MARK: - Common checks
 
-  mutating func validateOneOf(_ supported: [String], _ field: String, _ text: String?) {
+  mutating func validateOneOf(_ supported: [String], _ field: String?, _ text: String?) {
     if let text, !supported.contains(text) { unsupported(field, text, supported) }
   }
 

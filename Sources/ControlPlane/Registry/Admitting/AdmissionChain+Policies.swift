@@ -26,7 +26,11 @@ extension AdmissionChain {
     var byVersion: [String: ExpressionInputs] = [:]
     for (policy, bindings) in view.admission.validatingPolicies.bound {
       for call in try invocations(of: policy, bindings, &decisions) {
-        let inputs = try expressionInputs(in: call.version, cache: &byVersion)
+        let inputs =
+          if let known = byVersion[call.version.apiVersion] { known } else {
+            expressionInputs(try requestInVersion(call.version))
+          }
+        byVersion[call.version.apiVersion] = inputs
         decisions.evaluate(inputs.with(params: call.params), by: policy, call.binding)
       }
     }
@@ -120,15 +124,6 @@ extension AdmissionChain {
       }
     }
     return calls
-  }
-
-  private func expressionInputs(
-    in version: Kind, cache: inout [String: ExpressionInputs]
-  ) throws(Rejection) -> ExpressionInputs {
-    if let inputs = cache[version.apiVersion] { return inputs }
-    let created = expressionInputs(try requestInVersion(version))
-    cache[version.apiVersion] = created
-    return created
   }
 
   /// Returns params as a client would read them, in the version that the policy specifies.

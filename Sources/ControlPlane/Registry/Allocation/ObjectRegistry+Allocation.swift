@@ -33,8 +33,7 @@ extension ObjectRegistry {
     let errors = try allocation.allocateIntoSpec(&context.random)
     guard errors.isEmpty else { throw .invalid(.service, name: key.name, errors) }
     object[as: CoreV1.Service.self].spec = allocation.spec
-    let allocations = ServiceAllocations(allocation.spec)
-    let previous = ServiceAllocations(before)
+    let (allocations, previous) = (ServiceAllocations(allocation.spec), allocation.previous)
     let value: JSONValue = [
       "kind": "Service", "namespace": .string(key.namespace), "name": .string(key.name),
       "uid": object["metadata"]?["uid"] ?? .null,
@@ -100,18 +99,6 @@ struct ServiceAllocator {
   let previous: ServiceAllocations
   let isNew: Bool
   let view: ClusterView
-
-  init(
-    ranges: ServiceRanges, key: ObjectKey, spec: CoreV1.ServiceSpec, previous: ServiceAllocations,
-    isNew: Bool, view: ClusterView
-  ) {
-    self.ranges = ranges
-    self.key = key
-    self.spec = spec
-    self.previous = previous
-    self.isNew = isNew
-    self.view = view
-  }
 
   /// Fills in the spec, and returns its validation errors. Throws if a range is exhausted.
   mutating func allocateIntoSpec(_ random: inout PRNG) throws(Rejection) -> [FieldError] {

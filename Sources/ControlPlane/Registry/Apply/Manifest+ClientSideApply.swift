@@ -16,9 +16,8 @@ extension Manifest {
   /// Returns the patch for the current object in the manifest's version: a merge patch for a custom
   /// kind, and otherwise a strategic merge patch.
   public func makePatch(for current: JSONObject) -> JSONObject {
-    let (type, written) = (
-      Schema.kubernetes.type(of: served), LastAppliedAnnotation.annotated(json)
-    )
+    let type = Schema.kubernetes.type(of: served)
+    let written = LastAppliedAnnotation.annotated(json)
     // Nulls are preserved, because a null deletes the existing field.
     let desired =
       type.map { written.copyingNullFields(in: $0.roundTripped(written, dropsNullEntries: true)) }

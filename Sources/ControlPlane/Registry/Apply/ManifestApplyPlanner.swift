@@ -91,11 +91,7 @@ public struct ManifestApplyPlanner: Sendable {
     let kinds = Set(manifests.map(\.kind))
     var collections: [KeyCollection] = []
     if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
-    if let ingresses = Kind.stored(plural: "ingresses"), kinds.contains(ingresses),
-      let classes = Kind.stored(plural: "ingressclasses")
-    {
-      collections.append(.objects(classes))
-    }
+    if kinds.contains(.ingress) { collections.append(.objects(IngressClasses.kind)) }
     return collections
   }
 

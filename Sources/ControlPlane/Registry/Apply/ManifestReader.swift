@@ -68,9 +68,7 @@ public struct ManifestReader: Sendable {
     }
     guard let kind = requireStringField("kind", of: value, source) else { return }
     guard let apiVersion = requireStringField("apiVersion", of: value, source) else { return }
-    if kind == "List" || kind.hasSuffix("List"), value["items"] != nil {
-      return readList(value, source)
-    }
+    if kind.hasSuffix("List"), value["items"] != nil { return readList(value, source) }
     let resource = types.table.resource(apiVersion: apiVersion, kind: kind)
     guard let resource, let storedKind = resource.storedKind else {
       return recordUnknownKind(apiVersion, kind, source)
@@ -132,12 +130,8 @@ public struct ManifestReader: Sendable {
     }
     let before = problems.count
     for problem in SchemaValidator.problems(in: object, type: type, requiresFields: false) {
-      let position = source.positions.position(of: problem.path)
       switch problem.reason {
-      case .unknownField(let path):
-        problems.append(
-          ManifestProblem(file: source.file, position: position, text: "unknown field \"\(path)\"")
-            .withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
+      case .unknownField(let path): recordUnknownField(path, at: problem.path, source)
       case .wrongType, .malformed:
         problems.append(
           ManifestProblem(
@@ -157,15 +151,21 @@ public struct ManifestReader: Sendable {
     let before = problems.count
     do throws(UndecodableMetadataError) {
       for path in try custom.version.schema.pruned(object).unknownFields {
-        let position = source.positions.position(of: path)
-        problems.append(
-          ManifestProblem(file: source.file, position: position, text: "unknown field \"\(path)\"")
-            .withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
+        recordUnknownField(path, at: path, source)
       }
     } catch {
       problems.append(ManifestProblem(source, path: "metadata", error.text))
     }
     return problems.count == before
+  }
+
+  private mutating func recordUnknownField(
+    _ field: String, at path: String, _ source: Manifest.SourceText
+  ) {
+    let position = source.positions.position(of: path)
+    problems.append(
+      ManifestProblem(file: source.file, position: position, text: "unknown field \"\(field)\"")
+        .withRootCause(of: source.text.cause(ofUnknownKeyAt: position)))
   }
 
   /// Suggests adding or removing quotes: unquoted `on` and `8080` are not strings in YAML.
@@ -196,9 +196,7 @@ public struct ManifestReader: Sendable {
   ) {
     let meta = object["metadata"]
     guard let name = meta?["name"]?.string, !name.isEmpty else {
-      problems.append(
-        ManifestProblem(source, path: "metadata.name", "a name is required"))
-      return
+      return problems.append(ManifestProblem(source, path: "metadata.name", "a name is required"))
     }
     var object = object
     var namespace = ""

@@ -46,12 +46,8 @@ struct ManifestText: Sendable {
 
   /// Returns the token at a position, as written.
   func token(at position: TextPosition) -> String {
-    var word = String.UnicodeScalarView()
-    for scalar in restOfLine(from: position).prefix(while: { !" \t,]}".unicodeScalars.contains($0) }
-    ) {
-      word.append(scalar)
-    }
-    return String(word)
+    let word = restOfLine(from: position).prefix { !" \t,]}".unicodeScalars.contains($0) }
+    return String(String.UnicodeScalarView(word))
   }
 
   // MARK: - Causes
@@ -157,10 +153,7 @@ struct ManifestText: Sendable {
   ) -> RootCause? {
     for (opening, closing, advice) in templates {
       let opening = Array(opening.unicodeScalars)
-      guard
-        let index = scalars.indices.first(where: {
-          scalars[$0...].starts(with: opening)
-        })
+      guard let index = scalars.indices.first(where: { scalars[$0...].starts(with: opening) })
       else { continue }
       var text = String.UnicodeScalarView()
       for scalar in scalars[index...] {

@@ -36,9 +36,8 @@ public enum VoluntaryEviction {
     let deletion = WriteIntent.delete(pod, options)
     guard var budget = try budgetToSpend(on: pod, in: view) else { return Step([deletion]) }
     try checkStatusAllowsEviction(of: budget)
-    let (allowed, desired) = (
-      budget.status.disruptionsAllowed, max(0, budget.status.desiredHealthy)
-    )
+    let allowed = budget.status.disruptionsAllowed
+    let desired = max(0, budget.status.desiredHealthy)
     let healthy = budget.pods(in: view).filter(DisruptionBudget.isHealthy)
     let remaining = healthy.filter { $0.key != pod.key }
     guard allowed > 0, remaining.count >= desired else {

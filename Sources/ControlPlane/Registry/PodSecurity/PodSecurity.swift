@@ -76,9 +76,8 @@ enum PodSecurity {
     let new = StoredObject(
       key: .object(ObjectKey(.namespace, name: name)), json: namespace, createRevision: 0,
       modRevision: 0)
-    let (labels, before) = (
-      PodSecurityLabels(of: new, in: view), PodSecurityLabels(of: old, in: view)
-    )
+    let labels = PodSecurityLabels(of: new, in: view)
+    let before = PodSecurityLabels(of: old, in: view)
     guard labels.errors.isEmpty || labels.errors == before.errors else {
       throw .invalid(.namespace, name: name, labels.errors)
     }
@@ -102,8 +101,8 @@ enum PodSecurity {
       text != old.meta.labels[DefaultPodSecurity.label],
       let level = SecurityStandard.Level(rawValue: text), level != .privileged
     else { return [] }
-    var (standard, checked, found) = (SecurityStandard(), 0, [String]())
-    standard.level = level
+    let standard = SecurityStandard(level: level)
+    var (checked, found) = (0, [String]())
     for namespace in view.objects(.namespace)
     where !namespace.isSystemNamespace
       && namespace.meta.labels[PodSecurityLabels.prefix + "enforce"] == nil
