@@ -105,7 +105,7 @@ final class OutboundCaller {
   }
 
   /// Formats an error as Go does, because operators search for these messages.
-  static func errorMessage(_ error: HTTPClientError, host: String) -> String {
+  private static func errorMessage(_ error: HTTPClientError, host: String) -> String {
     switch error {
     case .timedOut: "context deadline exceeded"
     case .unreachable(.unresolved): "dial tcp: lookup \(host): no such host"
