@@ -13,7 +13,7 @@ import Transport
 ///     StoreCaller ---------+--> APICore --+--> StoreCaller
 ///     workers ------------/               \--> workers, UpstreamProxy, DashboardRequestRunner
 ///
-/// If the core can respond immediately, the response is sent in the same loop iteration as the
+/// If `APICore` can respond immediately, the response is sent in the same loop iteration as the
 /// request. All methods must be called on the loop's thread.
 public final class APIServer {
   private let loop: EventLoop
@@ -53,8 +53,8 @@ public final class APIServer {
     static let writeBufferMarks = TCPConnection.Watermarks(low: 64 << 10, high: 256 << 10)
   }
 
-  /// Listens immediately, and serves requests once the watch cache is filled. Until then, the API
-  /// server that this one replaces, if any, keeps serving.
+  /// Creates a server that listens immediately, and serves requests once the watch cache is filled.
+  /// Until then, the API server that this one replaces, if any, keeps serving.
   public init(
     _ configuration: APIServerConfiguration, client: StoreClient, workers: WorkerPool,
     loop: EventLoop, logger: Logger
@@ -79,7 +79,7 @@ public final class APIServer {
     externalCaller = OutboundCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
-    // The core and the history share one connection, so that the store sends the events of their
+    // `APICore` and the history share one connection, so that the store sends the events of their
     // watches together.
     let storeCaller = StoreEffectExecutor(client: client, logger: logger) { [weak self] event in
       if self?.history?.tryHandle(event) != true { host.enqueue(.store(event)) }
@@ -126,7 +126,8 @@ public final class APIServer {
     Privileges.dropCapabilities()
   }
 
-  /// Obtains the predecessor's sockets now, so that a wrong PID causes an error at startup.
+  /// Obtains the sockets of the API server that this one replaces now, so that a wrong PID causes
+  /// an error at startup.
   private func takeOver(
     _ predecessor: PredecessorServer, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
@@ -176,7 +177,8 @@ public final class APIServer {
     loop.schedule(after: Limits.shutdownTimeout) { [weak self] in self?.finishShutdown() }
   }
 
-  /// Waits briefly for clients that are about to send a request, and then drains.
+  /// Waits briefly for clients that are about to send a request, and then closes the connections
+  /// gracefully.
   private func drain(by limit: Instant) {
     if dispatcher?.expectsRequests(within: Limits.idleThreshold) == true, Machine.now() < limit {
       loop.schedule(after: Limits.pollInterval) { [weak self] in self?.drain(by: limit) }

@@ -32,7 +32,7 @@ public struct APIServerConfiguration: Sendable {
     self.tls = tls
   }
 
-  /// The core's configuration, with the public keys of the service account tokens.
+  /// The `APICore` configuration, with the public keys of the service account tokens.
   var coreWithKeys: APICore.Configuration {
     var core = core
     do throws(CryptoError) { core.settings.tokenKeys = try tokens?.verifier.jwkSet() } catch {
@@ -63,7 +63,7 @@ public struct TokenKeys: Sendable {
     self.verifier = verifier
   }
 
-  /// Can be called on any thread.
+  /// Creates a signed token with these claims. Any thread may call this method.
   func sign(_ claims: Bytes) -> ShellResponse {
     guard let signer else { return .failed("this API server has no service account signing key") }
     do throws(CryptoError) { return .signed(token: try signer.signToken(claims: claims)) } catch {

@@ -28,7 +28,7 @@ final class DashboardRequestRunner {
   private var waiting: Set<RequestID> = []
   private var taskCount = 0
 
-  /// `deliver` passes an event to the core. Without a service, dashboard paths return 404.
+  /// `deliver` passes an event to `APICore`. Without a service, dashboard paths return 404.
   init(
     _ service: (any DashboardService)?, dispatcher: RequestDispatcher, loop: EventLoop,
     deliver: @escaping (APICore.Event) -> Void

@@ -4,7 +4,8 @@ import Deflate
 import EventLoop
 import HTTP
 
-/// Forwards the core's responses to the dispatcher, and compresses large ones on worker threads.
+/// Forwards responses from `APICore` to the dispatcher, and compresses large ones on worker
+/// threads.
 ///
 ///     buffering -> compressing, slice by slice -> sent
 ///         `------> sent uncompressed if it ends below the threshold
@@ -23,7 +24,7 @@ final class GzipResponseCompressor {
     /// Nil once the head has been sent.
     var head: (status: StatusCode, fields: HeaderFields)?
     var backlog = Bytes()
-    /// Nil while a worker is using it.
+    /// The compressor, or nil while a worker thread is using it.
     var deflater: Deflater? = Deflater(.gzip)
     var isComplete = false
     var isClientBehind = false
@@ -37,7 +38,8 @@ final class GzipResponseCompressor {
   private enum Limits {
     /// kube-apiserver compresses responses above this size.
     static let plainBytes = 128 << 10
-    /// Limits a slice to a few milliseconds of work, because TLS handshakes use the same workers.
+    /// Limits one compression job to a few milliseconds of work, because TLS handshakes use the
+    /// same workers.
     static let sliceBytes = 256 << 10
   }
 
@@ -55,7 +57,7 @@ final class GzipResponseCompressor {
     if responses.isEmpty { body() } else { onIdle = body }
   }
 
-  // MARK: - From the core
+  // MARK: - From APICore
 
   func respond(_ id: RequestID, _ response: APIResponse) {
     guard response.body.count > Limits.plainBytes, dispatcher.wantsGzip(id) else {
@@ -96,7 +98,7 @@ final class GzipResponseCompressor {
 
   // MARK: - From the dispatcher
 
-  /// Returns true if the event was consumed and must not be passed to the core.
+  /// Returns true if the event was consumed and must not be passed to `APICore`.
   func tryHandle(_ event: APICore.Event) -> Bool {
     switch event {
     case .closed(let id):
@@ -143,7 +145,7 @@ final class GzipResponseCompressor {
   private func applyBackpressure(_ id: RequestID, _ pending: PendingResponse) {
     let mustWait =
       !pending.isComplete && (pending.isClientBehind || pending.backlog.count >= Limits.sliceBytes)
-    // Each `congested` event also signals progress, which resets the core's timeout.
+    // Each `congested` event also signals progress, which resets the timeout in `APICore`.
     if mustWait {
       notifyCore(.congested(id))
     } else if pending.isCorePaused {

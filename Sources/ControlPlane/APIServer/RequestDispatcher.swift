@@ -6,15 +6,15 @@ import HTTP
 import Linux
 import Transport
 
-/// Serves the API server's sockets: assigns request IDs, passes requests to the core, and sends the
-/// responses.
+/// Serves the API server's sockets: assigns request IDs, passes requests to `APICore`, and sends
+/// the responses.
 ///
 /// Use it only on the loop's thread.
 final class RequestDispatcher {
   /// Larger request bodies are rejected with 413, as in kube-apiserver.
   static let bodyBytesMax = 3 << 20
   private static let get: Bytes = "GET"
-  /// The interval for checking slow clients. It is a fraction of the core's timeout.
+  /// The interval for checking slow clients. It is a fraction of the timeout in `APICore`.
   private static let progressCheckInterval = Duration.seconds(5)
 
   private let loop: EventLoop
@@ -34,14 +34,14 @@ final class RequestDispatcher {
     let wantsGzip: Bool
     var status = StatusCode.ok
     var isStreaming = false
-    /// Whether the core or the upstream server has been paused.
+    /// Whether `APICore` or the upstream server has been paused.
     var isCongested = false
     /// The client's progress at the last check.
     var lastProgress: ResponseProgress?
     /// The client's WebSocket handshake for a watch, and the resulting connection.
     var handshake: WebSocketHandshake?
     var socket: WatchSocket?
-    /// The header fields that the core adds to a response relayed from another server.
+    /// The header fields that `APICore` adds to a response relayed from another server.
     var addedFields: HeaderFields?
 
     var sample: RequestMetrics.RequestSample {
@@ -103,14 +103,15 @@ final class RequestDispatcher {
 
   // MARK: - Responses
 
-  /// Marks the request as relayed, so that the core is notified of its response's progress.
+  /// Marks the request as relayed, so that `APICore` is notified of its response's progress.
   func markRelayed(_ id: RequestID, adding fields: HeaderFields) {
     requests[id]?.addedFields = fields
     // The upstream server performs the WebSocket handshake.
     requests[id]?.handshake = nil
   }
 
-  /// Notifies the core that a relayed response has started, and returns its complete header fields.
+  /// Notifies `APICore` that a relayed response has started, and returns its complete header
+  /// fields.
   private func startResponse(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields)
     -> HeaderFields
   {
@@ -204,7 +205,7 @@ final class RequestDispatcher {
     }
   }
 
-  /// Resets the core's timeout for each slow client that has read any data since the last check.
+  /// Resets the `APICore` timeout of each slow client that has read data since the last check.
   private func checkSlowClients() {
     for id in requests.filter({ $0.value.isCongested }).keys.sorted() {
       guard let request = requests[id], request.isCongested else { continue }

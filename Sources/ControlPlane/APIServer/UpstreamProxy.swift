@@ -34,7 +34,8 @@ final class UpstreamProxy {
     /// The timeout for a node agent's response headers. An agent sends them immediately, even for
     /// `kubectl logs --follow`, so this only has to allow for a slow agent.
     static let agentHead = Duration.seconds(30)
-    /// A pod may hold a request open until it has data (long polling).
+    /// The timeout for a pod's response headers. A pod may hold a request open until it has data
+    /// (long polling).
     static let podHead = Duration.seconds(3_600)
   }
 

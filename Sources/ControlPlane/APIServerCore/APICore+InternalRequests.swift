@@ -1,6 +1,6 @@
 import Base
 
-/// A request that the core sends to the shell for its own purposes, not on behalf of a client.
+/// An I/O request that `APICore` makes for its own purposes, not on behalf of a client.
 enum InternalRequest: Sendable {
   case issuerKeys
   case extensionCheck(ExtensionDiscoveryCheck)

@@ -47,12 +47,12 @@ extension APICore {
 
   /// Runs the handlers for the request and performs the action that they return.
   mutating func advanceRequest(_ id: RequestID) {
-    // Removing the exchange avoids a copy, which would cost as much as many handlers do.
+    // Removing the request's state avoids a copy, which would cost as much as many handlers do.
     guard let exchange = exchanges.removeValue(forKey: id) else { return }
     advanceRequest(exchange)
   }
 
-  /// The caller must have removed the exchange from `exchanges`.
+  /// The caller must have removed the request's state from `exchanges`.
   private mutating func advanceRequest(_ removed: consuming RequestState) {
     var exchange = removed
     let id = exchange.id
@@ -168,8 +168,8 @@ extension APICore {
 
   // MARK: - Freshness
 
-  /// A linearizable read that returns the store's revision and shows that it is available. The key
-  /// is unused.
+  /// A linearizable read that returns the store's revision and shows that the store is available.
+  /// The key does not have to exist.
   static let probe = RangeRequest(key: "/registry/health", limit: 1)
 
   /// Starts one linearizable read for all requests that are waiting. At most one is in flight.
@@ -213,8 +213,8 @@ extension APICore {
     briefWaiters.append(id)
   }
 
-  /// Resumes the requests in `briefWaiters`, even if the view has not yet reached the revision that
-  /// they wait for.
+  /// Resumes the requests in `briefWaiters`, even if the cache has not yet reached the revision
+  /// that they wait for.
   mutating func resumeSameStepWaiters() {
     guard !briefWaiters.isEmpty else { return }
     let ids = exchange(&briefWaiters, with: [])
@@ -260,7 +260,7 @@ extension APICore {
     return writeQueues[key]?.first == id
   }
 
-  /// Resumes the next request of each queue whose first one has finished.
+  /// Resumes the next request in each per-key write queue whose first request has finished.
   mutating func resumeQueuedWriters() {
     guard !writeQueues.isEmpty else { return }
     for key in writeQueues.filter({ $0.value.first.map(isAwaitingResponse) != true }).keys.sorted()

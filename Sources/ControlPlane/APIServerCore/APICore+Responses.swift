@@ -32,7 +32,7 @@ extension APICore {
     audit?.recordEnd(id, at: now.wall)
   }
 
-  /// Hands the request over to the shell, which relays the response from another server.
+  /// Passes the request to `APIServer`, which relays the response from another server.
   ///
   /// A browser may receive that response on the dashboard's origin, anonymously or with a dashboard
   /// session. Such a response is sandboxed in its own origin, so that its scripts cannot read the
@@ -43,7 +43,7 @@ extension APICore {
     handOverToShell(id, adding: isConfined == true ? sandbox : HeaderFields())
   }
 
-  /// Hands the request over to the shell, which adds `fields` to the response.
+  /// Passes the request to `APIServer`, which adds `fields` to the response.
   mutating func handOverToShell(_ id: RequestID, adding fields: HeaderFields) {
     removeRequest(id)
     var fields = fields
@@ -58,7 +58,7 @@ extension APICore {
     }
   }
 
-  /// Audits a request that the shell rejected before it was fully received.
+  /// Audits a request that `APIServer` rejected before it was fully received.
   mutating func auditRejected(_ request: APIRequest, _ response: APIResponse) {
     let id = nextInternalID()
     audit?.recordArrival(id, request, at: now.wall)

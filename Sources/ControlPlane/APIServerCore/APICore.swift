@@ -11,7 +11,7 @@ import ReconcilerRuntimeCore
 ///     store --> one informer for /registry/ --> view --> handlers, watches
 ///
 /// All persistent state is in the store, so any number of API servers can run side by side.
-/// `APIServer` runs the core on real connections.
+/// `APIServer` runs this type on real connections.
 public struct APICore: Core, Sendable {
   public struct Configuration: Sendable {
     /// The seed for generated names and UIDs.
@@ -36,7 +36,7 @@ public struct APICore: Core, Sendable {
   }
 
   public enum Event: CoreEvent, Sendable {
-    /// The first event. It is sent only once.
+    /// Starts the server. It must be the first event, and is sent only once.
     case start
     /// Indirect, because the event is copied several times.
     indirect case request(RequestID, APIRequest)
@@ -48,9 +48,9 @@ public struct APICore: Core, Sendable {
     case writable(RequestID)
     case store(StoreEvent)
     case shellResponded(RequestID, ShellResponse)
-    /// The shell's progress with the response to a request that was handed over.
+    /// The progress of a response that `APIServer` relays from another server.
     case relayed(RequestID, RelayProgress)
-    /// The shell has rejected a request without reading all of it.
+    /// `APIServer` has rejected a request without reading all of it.
     indirect case rejected(APIRequest, APIResponse)
     /// The result of `decodeObjects`.
     case objectsDecoded(PageObjects)
@@ -68,19 +68,20 @@ public struct APICore: Core, Sendable {
     case body(RequestID, Bytes, isLast: Bool)
     /// Resets the stream, so that the client sees that the response is incomplete.
     case abort(RequestID)
-    /// The shell responds exactly once with `shellResponded`, unless the request is closed first.
+    /// Requests I/O or a signature. `APIServer` responds exactly once with `shellResponded`, unless
+    /// the request is closed first.
     case callShell(RequestID, ShellRequest)
-    /// The next effect hands the request to the shell, which adds these fields to its response.
+    /// The next effect passes the request to `APIServer`, which adds these fields to its response.
     case handOver(RequestID, HeaderFields)
     case forward(RequestID, AgentRequest)
     case proxy(RequestID, ProxyRequest)
-    /// The shell proxies the request to an extension API server.
+    /// `APIServer` proxies the request to an extension API server.
     case delegate(RequestID, ExtensionCall)
     indirect case page(RequestID, DashboardRequest)
     indirect case history(RequestID, HistoryRequest)
-    /// The shell calls `objects()` on another thread, and responds with `objectsDecoded`.
+    /// `APIServer` calls `decodeObjects()` on another thread, and responds with `objectsDecoded`.
     case decodeObjects(ListedPage)
-    /// Requests a `tick` no later than this time. Each step repeats the request.
+    /// Requests a `tick` no later than this time. Each call of `step` repeats this effect.
     case wake(at: Instant)
     case log(LogMessage)
     /// The events are appended to the audit log, in this order.
@@ -116,10 +117,10 @@ public struct APICore: Core, Sendable {
   var extensions = ExtensionAPIs()
   var audit: AuditTrail?
   var flows: FlowControl
-  /// The requests that flow control rejected in this step and that still need a response.
+  /// The requests that flow control rejected in this call of `step` and that need a response.
   var rejectedByFlowControl = Deque<RequestID>()
   var sharing = FairWorkScheduler()
-  /// The request that has just been given a time slice.
+  /// The request that `FairWorkScheduler` has just selected for a time slice.
   var sliceHolder: RequestID?
   var internalRequests: [RequestID: InternalRequest] = [:]
   var internalIDCount: UInt64 = 0
@@ -127,7 +128,7 @@ public struct APICore: Core, Sendable {
   var lists = ListStreams()
   private var stalled = StalledResponses()
   var exchanges: [RequestID: RequestState] = [:]
-  /// Requests that wait until the view has reached a revision.
+  /// Requests that wait until the cache has reached a revision.
   var waiting: [RequestID: Int64] = [:]
   /// The deadlines of the requests in `waiting` that wait only for a limited time.
   var waitDeadlines: [RequestID: Instant] = [:]
@@ -136,7 +137,8 @@ public struct APICore: Core, Sendable {
   /// The requests that wait for the next linearizable read while one is in flight.
   var awaitingFreshness: [RequestID] = []
   var isFreshnessReadInFlight = false
-  /// The requests that learned the store's revision in this step and whose view is behind it.
+  /// The requests that learned the store's revision in this call of `step`, while the cache is
+  /// behind that revision.
   var briefWaiters: [RequestID] = []
   /// The watches that resume from a revision whose changes are still being loaded.
   var awaitingBackfill: [RequestID] = []
@@ -172,7 +174,7 @@ public struct APICore: Core, Sendable {
   /// The number of unfinished requests, including watches.
   public var requestCount: Int { exchanges.count + hub.count + lists.count }
 
-  /// The revision of the view, or 0 before the initial list.
+  /// The revision of the cache, or 0 before the initial list.
   public var revision: Int64 { cache.revision }
 
   /// The number of keys under `/registry/` that cannot be decoded.
@@ -180,7 +182,7 @@ public struct APICore: Core, Sendable {
 
   public var watchCount: Int { hub.count }
 
-  /// Whether the view is populated, so that requests can be served.
+  /// Whether the cache is populated, so that requests can be served.
   public var isReady: Bool { cache.isReady }
 
   public mutating func step(
@@ -252,7 +254,7 @@ public struct APICore: Core, Sendable {
     startRequest(id, request)
   }
 
-  /// Whether the request has no response yet. Checks only the key, to avoid copying the exchange.
+  /// Whether the request has no response yet. Checks only the key, to avoid copying its state.
   func isAwaitingResponse(_ id: RequestID) -> Bool { exchanges.keys.contains(id) }
 
   private mutating func closeStream(_ id: RequestID) {
@@ -339,7 +341,8 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  /// The clients of these streams can resume from where they stopped.
+  /// Aborts the responses whose clients have stopped reading. Those clients can resume from where
+  /// they stopped.
   private mutating func abortStalledStreams() {
     for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
       closeStream(id)
@@ -347,7 +350,7 @@ public struct APICore: Core, Sendable {
     }
   }
 
-  // MARK: - The view
+  // MARK: - The cache
 
   private mutating func handleStoreResult(_ id: StoreCallID, _ result: StoreResult) {
     guard let purpose = purposes.removeValue(forKey: id) else { return }
@@ -369,7 +372,7 @@ public struct APICore: Core, Sendable {
       if let page { emit(.decodeObjects(page)) }
     case .decodeObjects(let page): emit(.decodeObjects(page))
     case .listed(let update): startWatch(update)
-    case .changed(let update): handleViewUpdate(update)
+    case .changed(let update): handleCacheUpdate(update)
     case .requestProgress(let watch): emit(.store(.requestProgress(watch)))
     case nil: break
     }
@@ -379,9 +382,9 @@ public struct APICore: Core, Sendable {
   private mutating func startWatch(_ update: WatchCache.Update) {
     let watch = nextWatchID()
     emit(.store(.watch(watch, cache.startWatch(watch))))
-    // This comes first, because a watch that resumes now may need the past changes.
+    // Schedule the backfill first, because a watch that resumes now may need the past changes.
     scheduleBackfill()
-    handleViewUpdate(update)
+    handleCacheUpdate(update)
   }
 
   private mutating func scheduleBackfill() {
@@ -414,8 +417,8 @@ public struct APICore: Core, Sendable {
     for id in ids where isAwaitingResponse(id) { advanceRequest(id) }
   }
 
-  /// Resumes watches and waiting requests after the view has reached a new revision.
-  private mutating func handleViewUpdate(_ update: WatchCache.Update) {
+  /// Resumes watches and waiting requests after the cache has reached a new revision.
+  private mutating func handleCacheUpdate(_ update: WatchCache.Update) {
     for entry in cache.drainNewlyUnreadable() {
       let fields = [["key", entry.key.text], ["reason", entry.reason]]
       emit(.log(LogMessage(isWarning: true, text: "unreadable key in the store", fields: fields)))

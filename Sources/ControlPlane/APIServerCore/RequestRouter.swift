@@ -44,8 +44,8 @@ public struct APISettings: Equatable, Sendable {
 
 /// Routes an authenticated request to its handler.
 enum RequestRouter {
-  /// Runs repeatedly until it responds (see `RequestState`). A thrown error becomes the response
-  /// once the view is fresh.
+  /// Returns the next action for a request, and is called again after each wait (see
+  /// `RequestState`). A thrown error becomes the response once the cache is up to date.
   static func routeRequest(
     _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
@@ -125,7 +125,7 @@ enum RequestRouter {
     )
   }
 
-  /// Serves `/metrics`, which the shell renders.
+  /// Serves `/metrics`, which `APIServer` renders.
   private static func serveMetrics(_ exchange: RequestState) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get else { throw .noSuchPath }
     switch exchange.shellResponse(to: .metrics) {
@@ -139,7 +139,7 @@ enum RequestRouter {
     }
   }
 
-  /// Whether the error is caused by the request itself, so that a newer view cannot change it.
+  /// Whether the error is caused by the request itself, so that a newer cache cannot change it.
   static func isIndependentOfView(_ status: APIStatus) -> Bool {
     [400, 401, 405, 406, 413, 415].contains(status.code)
   }

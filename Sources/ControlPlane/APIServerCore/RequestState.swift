@@ -7,9 +7,9 @@ public import ReconcilerKit
 /// The state of one request, from its arrival to its response.
 ///
 /// Handlers are level-triggered, like reconcilers: after each wait, the handler runs again with the
-/// same exchange and decides from the current view.
+/// same `RequestState` and decides from the current cache.
 public struct RequestState: Sendable {
-  /// The immutable fields, behind one reference because an exchange is moved often.
+  /// The immutable fields, behind one reference because a `RequestState` is moved often.
   private var origin: OriginalRequest
   /// Nil until the request is authenticated.
   public var user: UserInfo?
@@ -17,33 +17,33 @@ public struct RequestState: Sendable {
   @IndirectOptional var requester: UserInfo?
   var isClassified = false
   public var isAuthorized = false
-  /// Whether the view contains every write that any API server acknowledged before the request
+  /// Whether the cache contains every write that any API server acknowledged before the request
   /// arrived. Rejections and lists wait for this.
   public var isFresh = false
   /// The store's revision at some time after the request arrived, so it covers every write
   /// acknowledged before. Nil until a linearizable read has returned.
   public var storeRevision: Int64?
-  /// Whether `.refresh` runs the handler again at the end of the step in which `storeRevision`
-  /// becomes known, even if the view has not reached that revision.
+  /// Whether `.refresh` runs the handler again at the end of the `APICore.step` call in which
+  /// `storeRevision` becomes known, even if the cache has not reached that revision.
   var waitsBriefly = false
   /// The number of this request's Txns that failed because a compared key had changed.
   public var conflictCount = 0
-  /// The last result from the store or the shell, for the handler that requested it.
+  /// The result of the last store call or I/O request, for the handler that requested it.
   @IndirectOptional public var lastResult: StoreCallResult?
   /// The values of the response's `Warning` headers (RFC 7234 §5.5, code 299), whatever its status.
   public var warnings: [String] = []
   var auditAnnotations: [String: String] = [:]
   /// The state of the webhook calls. Nil in a cluster without webhooks and policies.
   @IndirectOptional var admission: AdmissionProgress?
-  /// The last request to the shell. `lastResult` may hold its response.
+  /// The last I/O request. `lastResult` may hold its response.
   var pendingShellRequest: ShellRequest?
   /// Whether the request is a store health check, for which a store error or timeout is a result.
   var probesStore = false
   @IndirectOptional var deletion: CollectionDeletion?
-  /// The progress of a multi-step request, as defined by its handler.
+  /// The stage that the handler has reached in earlier runs. Each handler defines its own values.
   public var progress = 0
   var list: ListProgress?
-  /// The progress of a list from the view through its candidate objects.
+  /// The progress of matching a list's selector against the cached objects.
   @IndirectOptional var selection: ListSelection?
   /// The response format for a single object. It is cached because the handler runs twice.
   var representation: ResponseFormat?
@@ -102,8 +102,7 @@ extension RequestState {
     return Bytes(joining: [product, Bytes(" (impersonated by \(name))")])
   }
 
-  /// Returns the shell's response to `shellRequest`, or nil if there is none or it is for another
-  /// request.
+  /// Returns the response to `shellRequest`, or nil if there is none or it is for another request.
   func shellResponse(to shellRequest: ShellRequest) -> ShellResponse? {
     guard pendingShellRequest == shellRequest, case .shell(let shellResponse)? = lastResult else {
       return nil
@@ -112,22 +111,22 @@ extension RequestState {
   }
 }
 
-/// The action that a handler requests for an exchange.
+/// What a handler asks `APICore` to do next with a request.
 public indirect enum HandlerAction: Sendable {
   case respond(APIResponse)
   /// Runs the handler again once `isFresh` is true.
   case refresh
-  /// Runs the handler again once the view has reached the revision. If the request times out first,
-  /// it gets a timeout error.
+  /// Runs the handler again once the cache has reached the revision. If the request times out
+  /// first, it gets a timeout error.
   case wait(revision: Int64)
-  /// Runs the handler again at `until`, or earlier if the view reaches the revision, which may
+  /// Runs the handler again at `until`, or earlier if the cache reaches the revision, which may
   /// never exist.
   case waitUntil(revision: Int64, until: Instant)
   case commit(PendingCommit)
-  /// Reads data that the view lacks, such as an old revision, and runs the handler again with the
+  /// Reads data that the cache lacks, such as an old revision, and runs the handler again with the
   /// result.
   case read(RangeRequest)
-  /// Calls the shell, and runs the handler again with its response.
+  /// Requests I/O or a signature, and runs the handler again with the response.
   case callShell(ShellRequest)
   /// Runs the handler again after the next fetch of the OIDC issuer's keys.
   case awaitKeys
@@ -136,13 +135,13 @@ public indirect enum HandlerAction: Sendable {
   /// Responds with a list, streamed in slices if it is large.
   case list(ListStream)
   case watch(WatchPlan)
-  /// Hands the request to the shell, which relays bytes between a node agent and the client.
+  /// Passes the request to `APIServer`, which relays bytes between a node agent and the client.
   case forward(AgentRequest)
   case proxy(ProxyRequest)
-  /// Hands the request to the shell, which proxies it to an extension API server.
+  /// Passes the request to `APIServer`, which proxies it to an extension API server.
   case delegate(ExtensionCall)
   case page(DashboardRequest)
-  /// The shell responds from the cluster history.
+  /// `APIServer` responds from the cluster history.
   case history(HistoryRequest)
 }
 
@@ -158,7 +157,7 @@ public struct PendingCommit: Sendable {
     /// Builds the response from the Txn's revision, which is the resourceVersion of the written
     /// objects.
     case respond(@Sendable (Int64) -> APIResponse)
-    /// Runs the handler again, with `.committed`, once the view has reached the Txn's revision.
+    /// Runs the handler again, with `.committed`, once the cache has reached the Txn's revision.
     case rerunHandler
   }
 
@@ -168,8 +167,8 @@ public struct PendingCommit: Sendable {
   }
 }
 
-/// Work that the core delegates to the shell: I/O, and signatures, which are slow, need OpenSSL and
-/// run on workers.
+/// Work that `APICore` delegates to `APIServer`: I/O, and signatures, which are slow, need OpenSSL
+/// and run on workers.
 public enum ShellRequest: Equatable, Sendable {
   /// Verifies that a bearer token is signed by one of the cluster's service account keys.
   case verify(token: String)

@@ -8,8 +8,8 @@ import Schemas
 public enum DeletionProtection {
   public static let annotation = "keelson.dev/protected"
 
-  /// Returns the collections whose objects are deleted together with this one. A view must contain
-  /// them for the check to be complete.
+  /// Returns the collections whose objects are deleted together with this one. The cache must
+  /// contain them for the check to be complete.
   public static func dependentCollections(of key: ObjectKey, in view: ClusterView)
     -> [(kind: Kind, namespace: String?)]
   {

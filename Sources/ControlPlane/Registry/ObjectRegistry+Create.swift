@@ -142,7 +142,7 @@ extension ObjectRegistry {
     object = EmptyFieldRemover.removingEmptyFields(from: object, of: kind)
   }
 
-  /// This is idempotent.
+  /// Runs the built-in mutating admission plugins, which are idempotent.
   private func runBuiltInMutatingAdmission(
     new object: inout JSONObject, _ kind: Kind, _ rules: KindRules, in view: ClusterView,
     _ random: inout PRNG
@@ -181,7 +181,7 @@ extension ObjectRegistry {
   /// The maximum number of attempts to generate an unused name (apiserver registry.Store.Create).
   private static let nameAttemptsMax = 8
 
-  /// Returns a generated name that is not in the view, or the last attempt if all are in use.
+  /// Returns a generated name that no cached object has, or the last attempt if all are in use.
   private static func generateUnusedName(
     _ kind: Kind, for meta: MetaV1.ObjectMeta, in view: ClusterView, _ random: inout PRNG
   ) -> String {

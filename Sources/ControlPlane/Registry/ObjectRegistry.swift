@@ -39,11 +39,11 @@ public struct ObjectRegistry: Sendable {
       + (hasAdmissionRules ? Self.ruleCollections : [])
   }
 
-  /// Returns the Txn for a step, without a component's fence. It has no writes if the step changes
-  /// nothing.
+  /// Returns the Txn for a group of writes, without the compare that checks a component's
+  /// leadership. The Txn has no writes if `step` changes nothing.
   ///
-  /// The view provides namespaces and detects existing objects early. Replaced objects are compared
-  /// at the revisions in the intents. Throws the rejection that kube-apiserver would return. A step
+  /// `view` provides namespaces and detects existing objects early. Replaced objects are compared
+  /// at the revisions in the intents. Throws the rejection that kube-apiserver would return. `step`
   /// must not write two objects of one API collection.
   public func transaction(
     for step: Step, in view: ClusterView, context: inout PlanContext
@@ -108,7 +108,7 @@ public struct ObjectRegistry: Sendable {
     }
   }
 
-  /// Whether the step writes each API collection and each key at most once.
+  /// Whether `step` writes each API collection and each key at most once.
   private static func hasNoDuplicateWrites(_ step: Step) -> Bool {
     var kinds: Set<Kind> = []
     var keys: Set<StoreKey> = []

@@ -58,8 +58,8 @@ extension APIClient {
     }
   }
 
-  /// Sends the parts to a container's standard input and closes it. Returns when the server closes
-  /// the session. `pod` is the pod's path.
+  /// Sends the input chunks to a container's standard input and closes it. Returns when the server
+  /// closes the session. `pod` is the pod's path.
   public func attach(to container: String, ofPod pod: String, sending parts: [InputPart])
     async throws
   {

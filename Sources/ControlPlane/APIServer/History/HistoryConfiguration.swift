@@ -1,7 +1,8 @@
 public import ClusterHistory
 public import Transport
 
-/// Where an API server stores its copy of the history, and how it reaches the other copies.
+/// Where an API server stores its copy of the cluster history, and how it reaches the other API
+/// servers' copies.
 public struct HistoryConfiguration: Sendable {
   let directory: String
   let settings: HistorySettings

@@ -11,7 +11,7 @@ import Transport
 /// Records the cluster history for an API server. It collects events on the event loop, and passes
 /// them to a `HistoryWorker` on another thread. Call all methods on the loop's thread.
 final class HistoryService {
-  /// Changes are collected for this long, because each step syncs files.
+  /// Changes are collected for this long, because each `HistoryWorker.step` syncs files.
   private static let batchDelay = Duration.milliseconds(500)
   private static let batchBytes = 2 << 20
   private static let pendingBytesMax = 64 << 20
@@ -101,7 +101,7 @@ final class HistoryService {
     if let watch { store.perform(.requestProgress(watch.id)) }
   }
 
-  /// Writes the pending events, and performs no more effects.
+  /// Writes the pending events, and ignores any further effects of the `HistoryRecorder`.
   func close() {
     isClosed = true
     peers?.close()
@@ -137,7 +137,7 @@ final class HistoryService {
       updateFailureState(isFailing: outcome.failure != nil)
       size.set(outcome.bytesUsed)
       if !isClosed { outcome.effects.forEach(perform) }
-      // A timer may have fired during the step.
+      // A timer may have fired while the worker was running.
       let delay = due.take().map { max(.zero, $0 - Machine.now()) }
       scheduleStep(after: min(delay ?? outcome.interval, outcome.interval))
     }

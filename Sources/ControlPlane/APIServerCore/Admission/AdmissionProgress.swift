@@ -17,7 +17,8 @@ struct AdmissionProgress: Sendable {
   var inFlight: [PendingCall] = []
   /// The in-flight call to a CRD's conversion webhook.
   var converting: (call: ConversionCall, conversion: ConversionWebhookCall)?
-  /// The warnings from admitting the request's own document. Nil until it is admitted.
+  /// The warnings from admitting a request body that is not stored, such as an Eviction. Nil until
+  /// the body is admitted.
   var documentWarnings: [String]?
 
   struct PendingCall: Sendable {
@@ -72,12 +73,12 @@ extension RequestState {
   }
 
   /// Returns the webhook calls that a write is waiting for, or throws its rejection. If there are
-  /// calls, `admissionContext` must have been called for this exchange.
+  /// calls, `admissionContext` must have been called for this request.
   mutating func handleRejection(
     after rejection: Rejection, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction {
     guard rejection.isWaitingForWebhook else { throw APIStatus(rejection) }
-    // With a stale view, a webhook would see an outdated object and then be called again.
+    // With a stale cache, a webhook would see an outdated object and then be called again.
     guard isFresh else { return .refresh }
     if case .awaitsWebhooks(let calls) = rejection {
       return callWebhooks(calls, serving, random: &random)

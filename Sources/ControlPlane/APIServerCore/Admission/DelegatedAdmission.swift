@@ -5,8 +5,8 @@ import Objects
 import ReconcilerKit
 import Registry
 
-/// Runs webhooks and policies on a step from a component or `keelson apply`, and responds with the
-/// step's Txn. See `DelegatedStep`.
+/// Runs webhooks and policies on a `Step` (a group of writes) from a component or `keelson apply`,
+/// and responds with its Txn. See `DelegatedStep`.
 ///
 /// No role grants this path. Its responses contain complete objects, so it is limited to users who
 /// can already read them in the store.
@@ -26,7 +26,7 @@ enum DelegatedAdmission {
       throw Authorization.forbidden(user, attributes)
     }
     guard exchange.info.verb == .post else { throw .methodNotAllowed }
-    // A fresh view contains everything that the writer had seen.
+    // An up-to-date cache contains everything that the writer had seen.
     guard exchange.isFresh else { return .refresh }
     let step: DelegatedStep.ReceivedStep
     do { step = try DelegatedStep.ReceivedStep(exchange.request.body, in: serving.view) } catch {

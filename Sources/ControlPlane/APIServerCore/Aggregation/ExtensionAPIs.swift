@@ -18,7 +18,8 @@ struct ExtensionAPIs: Sendable {
   private var schedules: [ExtensionAPI.Name: CheckSchedule] = [:]
 
   private struct CheckSchedule: Sendable {
-    /// Nil while a check is in flight and nothing has changed since it started.
+    /// When the next check is due, or nil while a check is in flight and nothing has changed since
+    /// it started.
     var due: Instant?
     var isChecking = false
     var failures = 0
@@ -35,7 +36,7 @@ struct ExtensionAPIs: Sendable {
     view[ObjectKey(kind, name: "\(name.version).\(name.group)")]
   }
 
-  // MARK: - View changes
+  // MARK: - Cache changes
 
   /// Applies changes. Returns the APIServices that no longer have a Service and are local again.
   mutating func apply(_ changes: [ObjectChange], now: Instant) -> [StoredObject] {

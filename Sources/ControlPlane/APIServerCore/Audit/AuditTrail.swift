@@ -21,7 +21,7 @@ struct AuditTrail: Sendable {
   private let policy: AuditPolicy
   private var random: PRNG
   private var records: [RequestID: RequestRecord] = [:]
-  /// The new events. The owner drains them after each step.
+  /// The new events. `APICore` removes them at the end of each call of `step`.
   var events: [AuditEvent] = []
 
   private struct RequestRecord: Sendable {

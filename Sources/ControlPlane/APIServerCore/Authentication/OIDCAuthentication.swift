@@ -1,7 +1,7 @@
 import Base
 import JSON
 
-/// Authenticates an ID token of the OIDC issuer. The shell verifies the signature once, and the
+/// Authenticates an ID token of the OIDC issuer. `APIServer` verifies the signature once, and the
 /// claims are validated on each request.
 enum OIDCAuthentication {
   /// Larger tokens are ignored. Tokens with thousands of groups stay below this limit.

@@ -94,7 +94,7 @@ struct OIDCKeyCache: Sendable {
         ? Self.interval : max(Self.minFetchInterval, min(retryAfter, .seconds(10))))
   }
 
-  /// Pass the response to `handle`.
+  /// Returns the first request of a key fetch, if one is due. Pass its response to `handle`.
   mutating func startFetchIfDue(now: Instant) -> ShellRequest? {
     guard case .idle = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
     if let file = settings.keyFile {
@@ -162,7 +162,7 @@ struct OIDCKeyCache: Sendable {
     keys = new
   }
 
-  /// Returns the request that follows a redirect, or nil for other responses (RFC 9110 §15.4).
+  /// Returns the request for a redirect's target, or nil for other responses (RFC 9110 §15.4).
   private mutating func redirectRequest(_ shellResponse: ShellResponse) throws(Failure)
     -> ShellRequest?
   {

@@ -5,8 +5,8 @@ import Objects
 /// Authenticates a request by client certificate, then by bearer token, otherwise as anonymous.
 /// Then applies impersonation.
 enum RequestAuthentication {
-  /// Sets the exchange's user. Returns an action if authentication must first call the shell, or
-  /// wait for a view that contains the objects that the token refers to.
+  /// Sets the request's user. Returns an action if authentication must first request I/O or a
+  /// signature check, or wait until the cache contains the objects that the token refers to.
   static func authenticate(
     _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction? {

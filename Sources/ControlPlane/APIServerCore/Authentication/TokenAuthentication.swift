@@ -2,7 +2,7 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Authenticates a bearer token. The shell verifies the signature; everything else is validated
+/// Authenticates a bearer token. `APIServer` verifies the signature; everything else is validated
 /// here on each request.
 enum TokenAuthentication {
   enum Outcome: Sendable {
@@ -102,7 +102,7 @@ enum TokenAuthentication {
       return .rejected(reason: "service account token is not valid yet")
     }
     guard referencedObjectsExist(claims, in: serving.view, serving.now) else {
-      // The objects that the token refers to may be newer than the view.
+      // The objects that the token refers to may be newer than the cache.
       return exchange.isFresh ? .rejected() : .verdict(.refresh)
     }
     return .user(UserInfo(claims), audiences: common)

@@ -13,7 +13,7 @@ struct TokenCache: Sendable {
   }
 
   private var entries: [ExactString: Claims] = [:]
-  /// Oldest first, which is also the order of expiry.
+  /// The cached tokens, oldest first, which is also the order of expiry.
   private var order = Deque<(token: String, until: Instant)>()
 
   var count: Int { entries.count }

@@ -7,7 +7,7 @@ enum Authorization {
   /// Health probes arrive before any RBAC rules are loaded, and reveal no secrets.
   private static let openPaths: Set = ["/healthz", "/livez", "/readyz"]
 
-  /// Marks the exchange as authorized, or throws 403.
+  /// Marks the request as authorized, or throws 403.
   static func authorize(_ exchange: inout RequestState, _ serving: ServerContext) throws(APIStatus)
   {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }

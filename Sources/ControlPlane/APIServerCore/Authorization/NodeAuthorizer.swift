@@ -7,8 +7,8 @@ import Registry
 /// Authorizes nodes, like kube-apiserver's Node authorizer. A node may read the objects that its
 /// pods use, and write its own Node, its Lease and its pods' status.
 ///
-/// It uses the view's index of pods by node; a node has at most a few hundred. `NodeRestriction`
-/// checks the content of the objects that a node writes.
+/// This type uses the cache's index of pods by node; a node has at most a few hundred.
+/// `NodeRestriction` checks the content of the objects that a node writes.
 struct NodeAuthorizer {
   let node: String
   let view: ClusterView
@@ -234,7 +234,8 @@ enum VolumeSecrets {
 }
 
 extension UserInfo {
-  /// The node name of a node's user (auth/nodeidentifier), or nil for any other user.
+  /// The name of the node that this user represents (auth/nodeidentifier), or nil for any other
+  /// user.
   var node: String? {
     guard groups.contains("system:nodes"), let node = name.removingPrefix("system:node:") else {
       return nil

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import Registry
 
-/// The cluster's RBAC roles and bindings, indexed by subject and updated as the view changes. A
+/// The cluster's RBAC roles and bindings, indexed by subject and updated as the cache changes. A
 /// decision reads only the bindings of the user.
 struct RBACIndex: Sendable {
   private var rules: [ObjectKey: [PolicyRule]] = [:]
@@ -25,7 +25,7 @@ struct RBACIndex: Sendable {
     let subject: String
   }
 
-  // MARK: - View changes
+  // MARK: - Cache changes
 
   mutating func apply(_ changes: [ObjectChange]) {
     for change in changes {

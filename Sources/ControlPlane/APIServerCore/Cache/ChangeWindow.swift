@@ -55,7 +55,7 @@ final class PastChange: Sendable {
 struct ChangeWindow: Sendable {
   /// The window contains every change after this revision.
   private(set) var startRevision: Int64 = 0
-  /// The number of the oldest change in the window.
+  /// The sequence number of the oldest change in the window.
   private(set) var first = 0
   private(set) var bytes = 0
   private var changes = Deque<PastChange>()
@@ -72,15 +72,15 @@ struct ChangeWindow: Sendable {
     self.bytesMax = bytesMax
   }
 
-  /// The number of the next change.
+  /// The sequence number of the next change.
   var end: Int { first + changes.count }
 
-  /// The change with this number, which must be in the window.
+  /// The change with this sequence number, which must be in the window.
   subscript(number: Int) -> PastChange { changes[number - first] }
 
-  /// Empties the window, which then starts at `revision`. It reserves `countMax` numbers for older
-  /// changes that `prepend` may add. `quotas` are the quotas that changed at this revision, or nil
-  /// if unknown.
+  /// Empties the window, which then starts at `revision`. It reserves `countMax` change numbers for
+  /// older changes that `prepend` may add. `quotas` are the quotas that changed at this revision,
+  /// or nil if unknown.
   mutating func restart(at revision: Int64, quotas: [StoredObject]? = nil) {
     first = end + countMax
     changes.removeAll()
@@ -121,8 +121,8 @@ struct ChangeWindow: Sendable {
     }
   }
 
-  /// Returns the number of the first change after `revision`, or nil if some later changes have
-  /// been evicted.
+  /// Returns the sequence number of the first change after `revision`, or nil if some later changes
+  /// have been evicted.
   func firstChangeNumber(after revision: Int64) -> Int? {
     guard revision >= startRevision else { return nil }
     var (low, high) = (0, changes.count)

@@ -10,7 +10,7 @@ import ReconcilerRuntimeCore
 ///
 ///     store --page--> ListedPage --another thread--> PageObjects --> view
 ///
-/// The view is not visible until it is complete. A restarted list fills a new view.
+/// The `ClusterView` is not visible until it is complete. A restarted list fills a new one.
 struct InitialList: Sendable {
   private(set) var view = ClusterView(isFullyIndexed: false)
   private(set) var changes: [ObjectChange] = []
@@ -18,7 +18,7 @@ struct InitialList: Sendable {
   /// Page numbers continue across restarted lists, so that a late page of an earlier list can be
   /// recognized.
   private var nextNumber: Int
-  /// The first page whose objects are not in the view.
+  /// The first page whose objects have not been inserted into `view` yet.
   private var nextExpectedPage: Int
   /// The pages that were decoded before an earlier page.
   private var outOfOrderPages: [Int: [StoredObject]] = [:]
@@ -44,7 +44,7 @@ struct InitialList: Sendable {
     guard page.number >= nextExpectedPage else { return }
     outOfOrderPages[page.number] = page.objects
     unreadable += page.unreadable
-    // The view inserts objects fastest in key order.
+    // `ClusterView` inserts objects fastest in key order.
     while let objects = outOfOrderPages.removeValue(forKey: nextExpectedPage) {
       nextExpectedPage += 1
       for object in objects {

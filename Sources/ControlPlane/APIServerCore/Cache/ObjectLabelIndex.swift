@@ -22,7 +22,7 @@ struct ObjectLabelIndex: Sendable {
     let createdAt: Instant
     /// The objects for each label value, in key order.
     var objects: [String: [StoredObject]] = [:]
-    /// The last key that has been indexed, or nil once the column is complete.
+    /// The last key that has been indexed, or nil once this label's index is complete.
     var filledUpTo: Bytes? = Bytes()
 
     mutating func apply(_ change: ObjectChange) {
@@ -43,7 +43,7 @@ struct ObjectLabelIndex: Sendable {
     }
   }
 
-  /// Whether a column is still being filled.
+  /// Whether the index of any label is still being built.
   var isDue: Bool { columns.contains { $0.filledUpTo != nil } }
 
   /// Returns the smallest indexed superset of the scope's objects, in key order, or nil if the

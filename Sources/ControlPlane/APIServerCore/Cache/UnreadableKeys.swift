@@ -25,7 +25,7 @@ struct UnreadableKey: Sendable {
   }
 }
 
-/// The unreadable keys at the revision of the view.
+/// The unreadable keys at the revision of the cache.
 struct UnreadableKeys: Sendable {
   private var entries: [Bytes: UnreadableKey] = [:]
 

@@ -25,7 +25,7 @@ struct ObjectChange: Sendable {
 /// watches that resume from an older revision wait for them.
 struct WatchCache: Sendable {
   struct Limits: Equatable, Sendable {
-    /// The number of revisions before the view whose changes are loaded.
+    /// The number of revisions before the initial list whose changes are loaded.
     var pastRevisions: Int64 = 20_000
     var changesMax = 20_000
     /// The maximum size of the encoded objects in the change window.
@@ -40,26 +40,26 @@ struct WatchCache: Sendable {
   private let crashContext: CrashContext
   private let limits: Limits
   private var informer = Informer(KeyCollection.registry.prefix)
-  /// Nil once the past changes are loaded.
+  /// Loads the changes before the initial list. Nil once they are loaded.
   private var past: BackfillReader?
-  /// The JSON subtrees that the view's objects share.
+  /// The JSON subtrees that the cached objects share.
   private let subtrees = Guarded(SharedSubtrees.forAPIObjects)
   /// Nil once the initial list is complete.
   private var initialList: InitialList? = InitialList(after: nil)
 
   enum Action: Sendable {
-    /// Request these keys, and decode the previous page. There is no page at the start of a list or
-    /// during a relist.
+    /// The caller must read this range from the store, and decode the previous page. There is no
+    /// page at the start of a list or during a relist.
     case list(RangeRequest, ListedPage?)
-    /// Decode the last page of the initial list.
+    /// The caller must decode the last page of the initial list.
     case decodeObjects(ListedPage)
-    /// A list is complete, and the watch must start from here.
+    /// A list is complete, and the caller must start the store watch at its revision.
     case listed(Update)
     case changed(Update)
     case requestProgress(StoreWatchID)
   }
 
-  /// The changes that were applied to the view. The window ends with the same changes.
+  /// The changes that were applied to the cache. They are also the last changes in `window`.
   struct Update: Sendable {
     var changes: [ObjectChange]
     /// Whether the changes come from a list. The individual changes in between are then unknown,
@@ -74,13 +74,13 @@ struct WatchCache: Sendable {
     informer.accumulatesPages = false
   }
 
-  /// The revision of the view, or 0 until the initial list is complete.
+  /// The revision of the cache, or 0 until the initial list is complete.
   var revision: Int64 { isReady ? informer.revision : 0 }
   var nextDue: Instant? {
     [informer.nextDue, past?.informer.nextDue].compactMap { $0 }.min()
   }
 
-  /// Whether the view is at least as new as the store was when the cache started.
+  /// Whether the cache is at least as new as the store was when the cache started.
   var isReady: Bool { initialList == nil }
 
   // MARK: - Listing and watching
@@ -157,8 +157,8 @@ struct WatchCache: Sendable {
 
   // MARK: - Past changes
 
-  /// Whether `BackfillReader` is still running. A watch from a revision before the window must then
-  /// wait.
+  /// Whether `BackfillReader` is still running. A watch from a revision older than the retained
+  /// changes must then wait.
   var isBackfilling: Bool { past != nil }
 
   /// Prepares to load the changes that preceded the list that has just finished.
@@ -167,7 +167,7 @@ struct WatchCache: Sendable {
     past = BackfillReader(upTo: window.startRevision, view, into: empty)
   }
 
-  /// Starts loading the changes before the view's revision. Returns nil if there are none.
+  /// Starts loading the changes before the cache's revision. Returns nil if there are none.
   mutating func startBackfill(_ watch: StoreWatchID) -> WatchCreateRequest? {
     backfillRequest(after: max(0, (past?.end ?? 0) - limits.pastRevisions), watch)
   }
@@ -185,7 +185,7 @@ struct WatchCache: Sendable {
     past = nil
   }
 
-  /// The watch that updates the view.
+  /// The watch that updates the cache.
   var watch: StoreWatchID? { informer.watch }
 
   var backfillWatch: StoreWatchID? { past?.informer.watch }
@@ -220,7 +220,7 @@ struct WatchCache: Sendable {
     newlyUnreadable.append(entry)
   }
 
-  /// An object that becomes unreadable keeps its last state in the view, so that watches do not
+  /// An object that becomes unreadable keeps its last state in the cache, so that watches do not
   /// report a deletion.
   private mutating func apply(_ changes: [Informer.Change]) -> [ObjectChange] {
     var applied: [ObjectChange] = []

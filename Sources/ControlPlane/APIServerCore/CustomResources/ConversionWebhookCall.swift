@@ -134,7 +134,7 @@ struct ConversionWebhookCall: Sendable {
 }
 
 extension ConversionWebhookCall {
-  /// Converts stored states for a reader of `custom`.
+  /// Creates a call that converts stored objects to the version `custom`.
   init(
     _ states: [ObjectState], to custom: CustomKindVersion, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) {
@@ -144,7 +144,7 @@ extension ConversionWebhookCall {
       to: custom.apiVersion, by: custom.definition, in: view, random: &random)
   }
 
-  /// Returns the original states, each with its converted value.
+  /// Returns the original objects, each with its converted value.
   func convertedStates(_ originals: [ObjectState], in shellResponse: ShellResponse)
     throws(APIStatus) -> [ObjectState]
   {

@@ -6,7 +6,7 @@ import Schemas
 
 /// Routes a request for a custom resource to the generic handlers.
 enum CustomResourceHandler {
-  /// Returns nil for a built-in group that has no such CRD.
+  /// Returns nil if the path is in a built-in group and no CRD defines its resource.
   static func handleRequest(
     _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction? {

@@ -7,11 +7,11 @@ import Schemas
 struct PendingRead: Sendable {
   let custom: CustomKindVersion
   var states: [ObjectState]
-  /// Builds the response from the converted states.
+  /// Builds the response from the converted objects.
   let finish: @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
-  /// The states before this index are already in the requested version or are being converted.
+  /// The objects before this index are already in the requested version or are being converted.
   var next = 0
-  /// The call in flight, and the indexes of the states that it converts.
+  /// The call in flight, and the indexes of the objects that it converts.
   var inFlight: (places: [Int], conversion: ConversionWebhookCall)?
 }
 
@@ -38,8 +38,7 @@ extension ReadHandler {
         indexes.map { read.states[$0] }, in: shellResponse)
       for (position, state) in zip(indexes, converted) { read.states[position] = state }
     } catch {
-      // Respond instead of throwing, because a thrown error would cause a retry with a fresher
-      // view.
+      // Respond instead of throwing, because a thrown error would cause a retry with a newer cache.
       return .respond(error.response)
     }
     return try convertNextBatch(read, &exchange, serving)

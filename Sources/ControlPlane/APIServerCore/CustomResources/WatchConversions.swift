@@ -80,7 +80,7 @@ struct WatchConversions: Sendable {
     }
   }
 
-  /// Returns a state of the last batch in the watch's version.
+  /// Returns an object of the last batch, converted to the watch's API version.
   func convertedState(_ state: ObjectState) -> ObjectState {
     converted[state.value].map { ObjectState(state.key, $0, revision: state.revision) } ?? state
   }

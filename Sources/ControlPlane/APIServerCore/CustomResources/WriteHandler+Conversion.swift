@@ -54,7 +54,7 @@ extension WriteHandler {
 }
 
 extension WriteRequest {
-  /// Converts `current` to the version in the request path. Returns a verdict if that needs a
+  /// Converts `current` to the version in the request path. Returns an action if that needs a
   /// webhook call or the call has failed.
   mutating func convertCurrent(_ exchange: inout RequestState) throws(APIStatus) -> HandlerAction? {
     guard let custom = target.kind.custom, !target.name.isEmpty, let stored = current else {

@@ -7,8 +7,8 @@ import Registry
 /// names are checked, and a deleted CRD without objects is removed. So its kind is served
 /// immediately, even without a controller manager.
 extension WriteHandler {
-  /// The maximum number of reconcile steps within a request. Deleting the custom objects, and
-  /// anything that needs more steps, is left to the reconciler.
+  /// The maximum number of CRD reconciler writes that run within a request. Deleting the custom
+  /// objects, and anything that needs more writes, is left to the reconciler.
   private static let reconcileStepsMax = 4
 
   static func handleCRDWrite(

@@ -1,7 +1,7 @@
 public import ReconcilerKit
 public import Registry
 
-/// A request for a path below `/page`, which the core hands to the shell after authentication.
+/// A request for a path below `/page`, which `APICore` passes to `APIServer` after authentication.
 ///
 /// It is not authorized yet, because a browser needs the dashboard's files before it can sign in.
 /// The handler must call `requirePermission` or `allows` before it returns any cluster data.

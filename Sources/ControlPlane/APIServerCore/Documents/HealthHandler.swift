@@ -6,7 +6,7 @@ import ReconcilerKit
 
 /// Serves `/livez`, `/readyz`, the older `/healthz`, and individual checks such as `/readyz/etcd`.
 ///
-/// The endpoints combine `ping` (the process responds) and `informer-sync` (the view is complete).
+/// The endpoints combine `ping` (the process responds) and `informer-sync` (the cache is complete).
 /// Only `/healthz` includes the store: while the store cannot write, reads at any revision are
 /// still served, and restarting the API server would not help. The objects of kube-apiserver's
 /// post-start hooks are created by other components here, so those checks test whether the objects
@@ -60,7 +60,7 @@ enum HealthHandler {
     let isHealthy: Bool
   }
 
-  /// Until its view is populated, a server is live but not ready.
+  /// Until its cache is populated, a server is live but not ready.
   private static func checks(of name: String, isSynced: Bool) -> [Check]? {
     let ping = Check(name: "ping", isHealthy: true)
     switch name {

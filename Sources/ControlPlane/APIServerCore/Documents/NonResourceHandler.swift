@@ -18,7 +18,8 @@ enum NonResourceHandler {
       if let response = try TokenIssuerDiscovery.response(exchange, serving.settings) {
         return .respond(response)
       }
-      // Wait until the view is ready, because a client would treat missing custom kinds as deleted.
+      // Wait until the cache is ready, because a client would treat missing custom kinds as
+      // deleted.
       let hasCustomKinds = ["apis", "openapi"].contains(exchange.info.target.parts.first)
       if hasCustomKinds, !serving.isReady { return .refresh }
       let types = serving.view.types

@@ -29,7 +29,8 @@ struct OpenAPIPart: Sendable {
     }
   }
 
-  /// Joins parts of one form. The title and the version are those of the document's `info`.
+  /// Joins parts of one format into a document. The title and the version are those of the
+  /// document's `info`.
   static func document(_ parts: [OpenAPIPart], _ form: Format, title: String, version: String)
     -> Bytes
   {
@@ -70,7 +71,8 @@ extension CustomResource {
     }
   }
 
-  /// Returns the part, which is created on first use and cached until the CRD changes.
+  /// Returns this CRD's OpenAPI paths and schemas. The result is created on first use and cached
+  /// until the CRD changes.
   func openAPIPart(_ form: OpenAPIPart.Format) -> OpenAPIPart {
     derivedValues.value { OpenAPIPartCache() }.cache.withLock { cache in
       let part = cache[form] ?? makeOpenAPIPart(form)

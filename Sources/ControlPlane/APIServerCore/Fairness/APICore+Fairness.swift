@@ -2,8 +2,8 @@ import Base
 import HTTP
 import Objects
 
-/// The steps between authentication and the handler: acquiring a seat and, for expensive work, a
-/// time slice.
+/// Flow control between authentication and the handler: a request acquires a seat and, for
+/// expensive work, a time slice.
 extension APICore {
   /// The largest request body that is parsed without waiting for a time slice.
   private static let lightBodyBytesMax = 16 << 10
@@ -46,7 +46,7 @@ extension APICore {
     }
   }
 
-  /// Queues a list that has scanned one slice of its candidates for its next time slice.
+  /// Queues a partly scanned list request for its next time slice.
   mutating func requeue(selecting selection: ListSelection, _ id: RequestID) {
     cache.labels.requestIndex(selection.scope, now: now.instant)
     exchanges[id]?.selection = selection

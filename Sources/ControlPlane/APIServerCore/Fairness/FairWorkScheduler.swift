@@ -8,7 +8,7 @@ import Base
 /// slices in proportion to their shares. Flows in a level, and requests in a flow, are served
 /// round-robin.
 struct FairWorkScheduler: Sendable {
-  /// The cost of one slice, which is also the budget of one iteration.
+  /// The cost of one time slice, which is also the budget of one event loop iteration.
   static let sliceCost = 128
   /// The weight of the exempt level, which has no shares but must still leave time for the others.
   static let exemptWeight = 100

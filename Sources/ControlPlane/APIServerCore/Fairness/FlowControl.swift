@@ -56,7 +56,7 @@ struct FlowControl: Sendable {
     configure(schemas: [], levels: [])
   }
 
-  // MARK: - View changes
+  // MARK: - Cache changes
 
   private static let schemaKind = Kind.stored(plural: "flowschemas")
   private static let levelKind = Kind.stored(plural: "prioritylevelconfigurations")

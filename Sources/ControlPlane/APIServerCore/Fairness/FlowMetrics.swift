@@ -51,7 +51,7 @@ struct FlowMetrics: Sendable {
     _modify { yield &rows[Labels(schema), default: SchemaMetrics()] }
   }
 
-  /// Removes the rows of deleted schemas that have no requests left.
+  /// Removes the metrics of deleted schemas that have no requests left.
   mutating func retain(only schemas: [FlowSchema]) {
     let retained = Set(schemas.map(Labels.init))
     rows = rows.filter { retained.contains($0) || $1.waiting + $1.seated > 0 }

@@ -77,7 +77,7 @@ final class FlowSchema: Sendable {
     rules.contains { Self.matchesSubject($0, user) && Self.covers($0, info) }
   }
 
-  /// Collisions between flows are rare.
+  /// Returns a hash that identifies the request's flow. Collisions are rare.
   func flowHash(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
     switch distinguisher {
     case "ByUser": seed | UInt64(CRC32C.checksum(Bytes(user.name)))

@@ -2,7 +2,7 @@ import Base
 public import ReconcilerKit
 public import Registry
 
-/// A request for the cluster history, which the core hands to the shell after authentication.
+/// A request for the cluster history, which `APICore` passes to `APIServer` after authentication.
 ///
 /// It is not authorized yet, because the permissions are those of the objects in the response.
 public struct HistoryRequest: Sendable {

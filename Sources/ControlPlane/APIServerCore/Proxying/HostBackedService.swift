@@ -10,8 +10,8 @@ import ReconcilerKit
 enum HostBackedService {
   private static let linkLocal = IPv4Range(IPv4Address(bits: 0xA9FE_0000), prefixLength: 16)
 
-  /// Returns the endpoint of such an exception, or nil. Link-local addresses, such as a cloud
-  /// metadata service, are never allowed.
+  /// Returns the host endpoint that an administrator has allowed for the Service's port, or nil.
+  /// Link-local addresses, such as a cloud metadata service, are never allowed.
   static func endpoint(of service: StoredObject, at portName: String, in view: ClusterView)
     -> (address: String, port: Int)?
   {

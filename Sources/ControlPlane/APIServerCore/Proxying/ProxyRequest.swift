@@ -30,7 +30,7 @@ public struct ProxyRequest: Equatable, Sendable {
     guard exchange.request.target.utf8.allSatisfy({ $0 > 0x20 }) else {
       throw .badRequest("spaces and control characters in the path must be percent-encoded")
     }
-    // A stale view may return an address that now belongs to another pod.
+    // A stale cache may return an address that now belongs to another pod.
     guard exchange.isFresh else { return .refresh }
     let destination = try ProxyDestination(requested, in: serving.view, random: &random)
     let request = exchange.request

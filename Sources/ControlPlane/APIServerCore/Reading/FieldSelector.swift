@@ -74,7 +74,7 @@ struct FieldSelector: Equatable, Sendable {
     terms.first { $0.field == field && $0.isEqual }?.value
   }
 
-  /// Whether the terms on custom fields match. A state that still needs webhook conversion counts
+  /// Whether the terms on custom fields match. An object that still needs webhook conversion counts
   /// as matching, and is checked again afterwards.
   func matchesCustomFields(_ state: ObjectState) -> Bool {
     guard let custom = version?.custom, !state.needsWebhook(for: custom) else { return true }
@@ -88,7 +88,7 @@ struct FieldSelector: Equatable, Sendable {
 
   var hasCustomFields: Bool { version != nil }
 
-  /// Whether the other terms match. `value` returns the selectable field at an index.
+  /// Whether the terms on built-in fields match. `value` returns the selectable field at an index.
   func matches(_ key: ObjectKey, _ value: (Int) -> String) -> Bool {
     terms.allSatisfy { term in
       let actual: String

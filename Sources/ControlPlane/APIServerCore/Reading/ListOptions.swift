@@ -102,7 +102,7 @@ struct ListOptions: Equatable, Sendable {
 
 /// The query's resourceVersion.
 enum RequestedRevision: Equatable, Sendable {
-  /// Not set: the latest revision.
+  /// No resourceVersion, which means the latest revision.
   case latest
   /// `0`: any cached revision.
   case any

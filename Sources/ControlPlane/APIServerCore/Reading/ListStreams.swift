@@ -13,7 +13,8 @@ struct ListStreams: Sendable {
 
   private var entries: [RequestID: Entry] = [:]
   private var bufferingQueues: [String: BufferingQueue] = [:]
-  /// The lists that may now start buffering and must queue for a time slice. The owner drains them.
+  /// The lists that may now start buffering and must queue for a time slice. `APICore` removes
+  /// them.
   var unblocked = Deque<RequestID>()
 
   private struct Entry: Sendable {
@@ -39,7 +40,7 @@ struct ListStreams: Sendable {
     var effects: [APICore.Effect] = []
     /// Whether the list queues for its next slice immediately.
     var hasMore: Bool
-    /// A full slice costs `FairWorkScheduler.sliceCost`.
+    /// The work that was done. A full slice costs `FairWorkScheduler.sliceCost`.
     let cost: Int
   }
 

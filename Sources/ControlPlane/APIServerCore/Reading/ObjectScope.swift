@@ -31,7 +31,7 @@ struct ObjectScope: Equatable, Sendable {
     namespace.map { "/registry/\(kind.directory)/\($0)/" } ?? "/registry/\(kind.directory)/"
   }
 
-  /// Returns the view's objects after the key `prefix` + `last`, in key order. They may include
+  /// Returns the cached objects after the key `prefix` + `last`, in key order. They may include
   /// objects that the selector does not match.
   func candidates(
     in view: ClusterView, _ labels: ObjectLabelIndex = ObjectLabelIndex(), after last: String? = nil

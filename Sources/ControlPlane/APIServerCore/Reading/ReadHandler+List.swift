@@ -11,7 +11,7 @@ struct ListProgress: Sendable {
   var from: Bytes
 }
 
-/// Serves lists from the view, or from the store for an older revision.
+/// Serves lists from the cache, or from the store for an older revision.
 extension ReadHandler {
   static func handleList(
     _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout RequestState,
@@ -128,7 +128,7 @@ struct ListPlan: Sendable {
       exchange.lastResult = nil
       if let verdict = try addPage(page, at: revision, &progress, serving) { return verdict }
     case .compacted:
-      // Respond directly, because a retry with a fresher view cannot undo a compaction.
+      // Respond directly, because a retry with a newer cache cannot undo a compaction.
       let status = last.map { APIStatus.expiredContinue(ContinueToken(revision: nil, last: $0)) }
       return .respond((status ?? .expiredList).response)
     case .shell, .committed, .storeFailed, nil: break

@@ -67,13 +67,13 @@ enum ReadHandler {
           try self.decodeState(value, key, serving.view)
         }
       } else if serving.isReady, exchange.storeRevision == nil {
-        // One store read gives all concurrent requests the revision that the view must reach.
+        // One store read gives all concurrent requests the revision that the cache must reach.
         exchange.waitsBriefly = true
         return .refresh
       } else if serving.isReady, let needed = exchange.storeRevision, serving.revision >= needed {
         state = serving.view[key].flatMap(ObjectState.init)
       } else {
-        // The view is behind, so read the object from the store.
+        // The cache is behind, so read the object from the store.
         return .read(RangeRequest(key: StoreKey.object(key).bytes))
       }
     case .any:
@@ -86,7 +86,8 @@ enum ReadHandler {
       if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
     }
     guard let state else {
-      // This result came from the store, so a retry with a fresher view is pointless.
+      // The store itself reported the object as missing, so a retry with a newer cache is
+      // pointless.
       return .respond(APIStatus(.notFound(key.kind, name: key.name)).response)
     }
     let (kind, now) = (aspect == .scale ? Scale.kind : version, serving.now)
@@ -129,7 +130,7 @@ enum ReadHandler {
     }
   }
 
-  /// Decodes a stored value, unless the view already has it. Throws 500 if it is unreadable.
+  /// Decodes a stored value, unless the cache already has it. Throws 500 if it is unreadable.
   static func decodeState(
     _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) throws(APIStatus) -> ObjectState? {
@@ -141,7 +142,7 @@ enum ReadHandler {
     }
   }
 
-  /// Returns nil once the view has reached the revision. Waits for a limited time for a revision
+  /// Returns nil once the cache has reached the revision. Waits for a limited time for a revision
   /// that the store does not have.
   static func waitForRevision(
     _ revision: Int64, _ exchange: RequestState, _ serving: ServerContext

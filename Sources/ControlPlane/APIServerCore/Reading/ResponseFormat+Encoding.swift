@@ -159,7 +159,7 @@ struct TableDocument: Sendable {
   private let kind: Kind
   private let table: ObjectTable
 
-  /// The representation's form must be a table.
+  /// `representation` must request a Table.
   init(_ representation: ResponseFormat, _ kind: Kind) {
     guard case .table(let version) = representation.form else {
       preconditionFailure("a table was not asked for")

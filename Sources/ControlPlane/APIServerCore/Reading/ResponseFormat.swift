@@ -37,7 +37,7 @@ struct ResponseFormat: Hashable, Sendable {
     case none = "None"
   }
 
-  /// The type of response content. Not every form is available for every subject.
+  /// What a response contains, which determines the formats that are available for it.
   enum ContentKind: Sendable {
     case object
     case list

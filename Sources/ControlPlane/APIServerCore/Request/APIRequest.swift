@@ -13,7 +13,7 @@ public struct RequestID: Hashable, Comparable, Sendable {
   public static func < (left: RequestID, right: RequestID) -> Bool { left.number < right.number }
 }
 
-/// A complete request as the shell received it.
+/// A complete request as `APIServer` received it.
 public struct APIRequest: Sendable {
   public let method: String
   /// The path and query as received, percent-encoded.

@@ -27,7 +27,7 @@ struct MetricsItem {
   }
 }
 
-/// Formats metrics in the representation that the client requested.
+/// Encodes metrics in the format that the client requested.
 struct MetricsDocument {
   let kind: Kind
   let representation: ResponseFormat

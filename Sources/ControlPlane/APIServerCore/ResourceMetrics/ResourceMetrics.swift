@@ -53,8 +53,8 @@ enum ResourceMetrics {
     subject.pod?.node ?? subject.meta.name
   }
 
-  /// Returns a usage request for the agent of each subject's node. Skips nodes that are not ready
-  /// or whose agent has no port.
+  /// Returns a usage request for the agent on the node of each given pod or node. Skips nodes that
+  /// are not ready or whose agent has no port.
   private static func agentRequests(of subjects: [StoredObject], in view: ClusterView)
     -> [AgentRequest]
   {

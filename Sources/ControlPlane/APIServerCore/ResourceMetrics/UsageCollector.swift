@@ -18,7 +18,7 @@ public struct UsageCollector: Core, Sendable {
   }
 
   public enum Effect: Hashable, Sendable {
-    /// Queries an agent. The shell must send exactly one `fetched` event.
+    /// Queries an agent. The caller must send exactly one `fetched` event.
     case fetch(AgentRequest)
     /// The usage by node, without the nodes that reported none.
     case respond(RequestID, [String: NodeUsage])

@@ -7,7 +7,7 @@ import ReconcilerKit
 /// Handles the request-only objects that are never stored: identity reviews, access reviews and
 /// tokens.
 ///
-/// A POST returns the object with its status. A denial is never based on a view that is older than
+/// A POST returns the object with its status. A denial is never based on a cache that is older than
 /// the request.
 enum ReviewHandler {
   /// Returns nil for any other path.
@@ -19,7 +19,8 @@ enum ReviewHandler {
     }
     guard exchange.info.verb == .create else { throw .methodNotAllowed }
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
-    // This comes first, so that no work is done for a response that the client cannot accept.
+    // Choose the format first, so that no work is done for a response that the client cannot
+    // accept.
     exchange.representation = try ResponseFormat(exchange, of: .document)
     let options = try WriteOptions(exchange)
     let reader = RequestBodyDecoder(kind: review.kind, validation: options.fieldValidation)

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 
 /// Issues a service account token (authentication/v1 TokenRequest, `serviceaccounts/token`). The
-/// handler runs twice: before and after the shell signs the token.
+/// handler runs twice: before and after `APIServer` signs the token.
 enum TokenRequestHandler {
   private static let secondsDefault: Int64 = 3600
   private static let secondsMin: Int64 = 600

@@ -24,7 +24,7 @@ enum PodLogHandler {
     let missing = MissingLogExplanation(
       pod: pod, container: container, previous: options.isPrevious)
     if let reason = missing.reason {
-      // A stale view must not report a container as waiting after the client has seen it start.
+      // A stale cache must not report a container as waiting after the client has seen it start.
       guard exchange.isFresh else { return .refresh }
       throw .badRequest(reason)
     }

@@ -8,8 +8,8 @@ import Schemas
 ///     objects --all sent--> lagging --at the window's end--> live --congested--> lagging
 ///                              +--out of the window--> ended with 410
 ///
-/// A live watch has been sent every change in the window. A lagging watch keeps only its position
-/// in the window, and catches up in slices, so that it does not delay the others.
+/// A live watch has been sent every change in the `ChangeWindow`. A lagging watch keeps only its
+/// position in the window, and catches up in slices, so that it does not delay the others.
 struct APIWatchHub: Sendable {
   /// The maximum bytes for one lagging watch in one loop iteration.
   private static let sliceBytesMax = 64 << 10
@@ -37,9 +37,9 @@ struct APIWatchHub: Sendable {
     var nextDue: Instant { min(deadline, bookmarkDue ?? deadline) }
 
     enum Phase: Sendable {
-      /// The remaining initial objects, and the number of the first change after them.
+      /// The remaining initial objects, and the sequence number of the first change after them.
       case objects(ArraySlice<StoredObject>, marksEnd: Bool, then: Int)
-      /// The number of the next change to scan.
+      /// The sequence number of the next change to scan.
       case lagging(Int)
       case live
     }
@@ -60,7 +60,7 @@ struct APIWatchHub: Sendable {
   private var index = WatcherIndex()
   private var frames = WatchFrameCache()
   private var timers = Heap<Timer>()
-  /// The slots of the watches that are neither live nor congested, oldest first.
+  /// The indexes of the watches that have not caught up and are not congested, oldest first.
   private var pending: [Int] = []
   /// The watches that have many initial objects left, and wait for time slices like lists.
   private var listing: Set<RequestID> = []
@@ -77,7 +77,7 @@ struct APIWatchHub: Sendable {
 
   // MARK: - Opening and closing
 
-  /// Returns false if the watch resumes from a revision before the window.
+  /// Returns false if the watch resumes from a revision older than the retained changes.
   func canStart(_ plan: WatchPlan, in cache: WatchCache) -> Bool {
     guard case .after(let revision) = plan.start else { return true }
     return cache.window.resumePoint(after: revision, of: plan.scope.kind) != nil
@@ -143,7 +143,7 @@ struct APIWatchHub: Sendable {
     effects.append(.body(id, Bytes(), isLast: true))
   }
 
-  /// Clients resume from their last revision, here or on another server.
+  /// Ends every watch. Clients resume from their last revision, here or on another server.
   mutating func endAllWatches() -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     for id in slots.keys.sorted() { endWatch(id, &effects) }
@@ -259,7 +259,8 @@ struct APIWatchHub: Sendable {
 
   // MARK: - Time
 
-  /// Sends one slice to each lagging watch, sends bookmarks, and ends expired watches.
+  /// Sends the next batch of events to each lagging watch, sends bookmarks, and ends expired
+  /// watches.
   mutating func tick(_ now: ClockReading, in cache: WatchCache) -> [APICore.Effect] {
     var effects: [APICore.Effect] = []
     let slotsToServe = pending
@@ -280,8 +281,8 @@ struct APIWatchHub: Sendable {
     return effects
   }
 
-  /// Sends one slice of initial objects to a watch from `newlyListing`. Returns nil if it is closed
-  /// or congested.
+  /// Sends the next batch of initial objects to a watch from `newlyListing`. Returns nil if it is
+  /// closed or congested.
   mutating func sendInitialSlice(
     of id: RequestID, _ now: ClockReading, in cache: WatchCache
   ) -> [APICore.Effect]? {
@@ -311,7 +312,7 @@ struct APIWatchHub: Sendable {
     timers.insert(Timer(at: next, id: due.id, slot: due.slot))
   }
 
-  /// Sends one slice to a watch that is not live.
+  /// Sends the next batch of events to a watch that has not caught up.
   private mutating func sendSlice(
     _ slot: Int, _ cache: WatchCache, _ now: ClockReading, _ effects: inout [APICore.Effect]
   ) {
@@ -418,7 +419,7 @@ struct APIWatchHub: Sendable {
     return nil
   }
 
-  /// A failure ends the watch with that error.
+  /// Resumes a watch with a conversion webhook's response. A failure ends the watch.
   mutating func handleConversionResponse(_ id: RequestID, _ shellResponse: ShellResponse)
     -> [APICore.Effect]
   {

@@ -20,7 +20,7 @@ enum WatchEventType: UInt8, Hashable, Sendable {
   }
 }
 
-/// The encoding of a watch's frames. Watches with the same format and kind share a style.
+/// The encoding of a watch's frames. Watches with the same format and kind share an encoding.
 struct WatchEncoding: Hashable, Sendable {
   let representation: ResponseFormat
   let kind: Kind
@@ -148,7 +148,7 @@ struct WatchEncoding: Hashable, Sendable {
 }
 
 /// Caches the frames of recent changes, so that each is encoded once for all watches with the same
-/// style.
+/// encoding.
 struct WatchFrameCache: Sendable {
   private struct Key: Hashable {
     let number: Int
@@ -160,14 +160,14 @@ struct WatchFrameCache: Sendable {
   private static let countMax = 4096
   private static let bytesMax = 1 << 20
 
-  /// Each style with the number of watches that use it.
+  /// Each encoding with the number of watches that use it.
   private var styles: [Int: (style: WatchEncoding, users: Int)] = [:]
   private var nextStyleID = 0
   private var styleIDs: [WatchEncoding: Int] = [:]
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
-  /// Returns an ID for the style, which is valid until `releaseStyle`.
+  /// Returns an ID for the encoding, which is valid until `releaseStyle`.
   mutating func styleID(of style: WatchEncoding) -> Int {
     let styleID = styleIDs[style] ?? nextStyleID
     if styleID == nextStyleID { nextStyleID += 1 }
@@ -176,7 +176,7 @@ struct WatchFrameCache: Sendable {
     return styleID
   }
 
-  /// Removes a style when its last watch ends, because it retains a custom kind's definition.
+  /// Removes an encoding when its last watch ends, because it retains a custom kind's definition.
   mutating func releaseStyle(_ styleID: Int) {
     styles[styleID]?.users -= 1
     guard let (style, users) = styles[styleID], users == 0 else { return }
@@ -189,8 +189,8 @@ struct WatchFrameCache: Sendable {
     return style
   }
 
-  /// Returns the frame of the change with this number. `state` is the version of the object to
-  /// send.
+  /// Returns the frame of the change with this sequence number. `state` is the version of the
+  /// object to send.
   mutating func frame(
     _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectState, style: Int,
     columns: Bool, now: WallTime

@@ -15,7 +15,7 @@ struct CollectionDeletion: Sendable {
   /// The in-flight webhook conversion of the first batch of `unfiltered`.
   var conversion: ConversionWebhookCall?
   var next = 0
-  /// The revision of the view that the objects were read from.
+  /// The revision of the cache that the objects were read from.
   let revision: Int64
   var warnings: [String] = []
 }
@@ -101,7 +101,7 @@ extension WriteRequest {
     return CollectionDeletion(objects: [], unfiltered: found[...], revision: serving.revision)
   }
 
-  /// Filters the objects by their custom fields in the requested version. Returns a verdict if that
+  /// Filters the objects by their custom fields in the requested version. Returns an action if that
   /// needs a webhook call or the call has failed.
   private func filterByCustomFields(
     _ deletion: inout CollectionDeletion, _ exchange: inout RequestState

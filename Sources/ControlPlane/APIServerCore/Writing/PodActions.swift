@@ -84,7 +84,7 @@ extension WriteRequest {
     let options = try WriteOptions(exchange)
     let eviction = try decodeAction(.eviction, &exchange, options)
     let request = try DeleteRequest(MetaV1.DeleteOptions(value: eviction["deleteOptions"]))
-    // A Txn cannot assert that a pod has no budget, so the view must contain every budget.
+    // A Txn cannot assert that a pod has no budget, so the cache must contain every budget.
     guard exchange.isFresh else { return .refresh }
     let pod = try requireExistingObject()
     try checkPreconditions(request, pod)

@@ -87,7 +87,7 @@ struct PodWarnings {
 
   private var affinities: [String] {
     ["podAffinity", "podAntiAffinity"].flatMap { name in
-      // Both have the same fields.
+      // Affinity and anti-affinity have the same fields.
       let affinity = CoreV1.PodAffinity(value: spec.affinity?.json[name])
       let path = "\(fieldPath).affinity.\(name)"
       let terms =

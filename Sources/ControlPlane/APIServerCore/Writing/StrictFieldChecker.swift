@@ -152,7 +152,7 @@ extension StrictFieldChecker.ExpectedType {
     if case .opaque = self { true } else { false }
   }
 
-  /// Returns the shape of a member, or nil if it is unknown.
+  /// Returns the expected type of an object member, or nil if the member is unknown.
   fileprivate func memberType(_ name: String) -> Self? {
     switch self {
     case .type(.object(let type)):

@@ -8,8 +8,8 @@ import Schemas
 
 /// Handles POST, PUT, PATCH and DELETE.
 ///
-/// Each verb reads the object from the view, has the registry build a Txn, and responds with the
-/// Txn's result. If the Txn's compares fail, the handler runs again with a newer view.
+/// Each verb reads the object from the cache, has the registry build a Txn, and responds with the
+/// Txn's result. If the Txn's compares fail, the handler runs again with a newer cache.
 enum WriteHandler {
   static func makeRegistry(_ settings: APISettings) -> ObjectRegistry {
     var registry = ObjectRegistry(writer: "keelson-apiserver")
@@ -78,7 +78,7 @@ enum WriteHandler {
   }
 }
 
-/// The state for handling one write request against one view of the cluster.
+/// The state for handling one write request against one revision of the cache.
 struct WriteRequest {
   let target: WriteTarget
   let representation: ResponseFormat
@@ -93,7 +93,7 @@ struct WriteRequest {
   /// The current custom object, converted to the version in the path.
   var convertedCurrent: StoredObject?
 
-  /// The object that the path names, from the view.
+  /// The object that the path names, from the cache.
   var current: StoredObject? { convertedCurrent ?? serving.view[target.key] }
 
   /// Returns `current`, or throws 404.
@@ -124,7 +124,7 @@ struct WriteRequest {
 
   /// Commits a transaction, and responds with the object that the path names.
   ///
-  /// No-op writes and dry runs respond only from a fresh view.
+  /// No-op writes and dry runs respond only from an up-to-date cache.
   func commitAndRespond(
     _ exchange: RequestState, _ transaction: ObjectTransaction, isDryRun: Bool,
     _ aspect: ObjectAspect = .mainResource, _ status: StatusCode = .ok

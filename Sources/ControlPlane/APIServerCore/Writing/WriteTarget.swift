@@ -12,7 +12,7 @@ struct WriteTarget: Equatable, Sendable {
   /// Empty for a collection.
   let name: String
 
-  /// The pod that a `bindings` body names.
+  /// Creates the target for the pod that a Binding names.
   init(podOf binding: JSONObject, namespace: String) {
     (served, kind) = (.pod, .pod)
     self.namespace = namespace
@@ -49,7 +49,7 @@ struct WriteTarget: Equatable, Sendable {
     }
   }
 
-  /// The path must name an object.
+  /// The object's key. Use it only if the path names an object.
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 }
 

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 import Schemas
 
-/// Handles PATCH: applies the patch to the object in the view, and writes the result like a PUT.
+/// Handles PATCH: applies the patch to the object in the cache, and writes the result like a PUT.
 /// The only preconditions are those in the patch.
 extension WriteRequest {
   mutating func handlePatch(

@@ -4,7 +4,7 @@ import Objects
 
 /// Defaults that depend on other fields, for the kinds without their own defaults type.
 enum ClusterDefaults {
-  /// `stringData` is write-only.
+  /// Moves `stringData`, which is write-only, into `data`.
   static func applyToSecret(_ secret: inout CoreV1.Secret) {
     ConstantDefaults.secret.apply(to: &secret.json)
     guard secret.json.contains("stringData") else { return }
@@ -123,7 +123,7 @@ enum ClusterDefaults {
     object = service.json
   }
 
-  /// Omits the group if it is the core group.
+  /// Omits the group of an IPAddress's parent reference if it is the core API group.
   static func defaultParentReference(_ object: inout JSONObject) {
     guard object["spec"]?["parentRef"]?["group"]?.string == "" else { return }
     object.editMember("spec") { spec in spec.editMember("parentRef") { $0["group"] = nil } }

@@ -17,7 +17,7 @@ enum Quantities {
     return isChanged
   }
 
-  /// Returns whether it changed.
+  /// Canonicalizes the member `name`, and returns whether that changed it.
   static func canonicalize(_ name: String, of parent: inout JSONObject) -> Bool {
     guard let value = parent[name], let quantity = Quantity(json: value),
       value.string != quantity.description

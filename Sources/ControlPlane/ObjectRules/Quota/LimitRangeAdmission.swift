@@ -19,7 +19,8 @@ public enum LimitRangeAdmission {
     let limits = limitItems(of: "Container", in: pod.metadata.namespace, view)
     guard !limits.isEmpty else { return }
     var notes: [String] = []
-    // The notes become an annotation. Validation rejects the pod long before they reach this size.
+    // The descriptions of the applied defaults become an annotation. Validation rejects the pod
+    // long before they reach this size.
     var bytesLeft = 512 << 10
     let lists = [
       (\CoreV1.Pod.spec.containers, "container"), (\.spec.initContainers, "init container"),

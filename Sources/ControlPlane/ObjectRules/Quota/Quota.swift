@@ -45,7 +45,7 @@ struct Quota {
       && selectors.allSatisfy { Self.isSelected(by: $0, json, kind) }
   }
 
-  /// Whether the object is in a scope. Only pods and claims can be.
+  /// Whether the object matches a quota scope. Only pods and claims can match.
   private static func isInScope(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
     if let names = classNames(for: scope, json, kind) { return !names.isEmpty }
     guard kind == .pod else { return false }
@@ -124,7 +124,7 @@ struct Quota {
     return sums
   }
 
-  /// Returns the quota usage of all objects in the view, with an entry for each limited resource.
+  /// Returns the quota usage of all objects in `view`, with an entry for each limited resource.
   func usage(in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
     for name in hard.names { sums[name] = Quantity(0) }

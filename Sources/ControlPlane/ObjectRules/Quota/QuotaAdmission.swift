@@ -20,7 +20,7 @@ public struct QuotaAdmission {
     (self.kind, self.object, self.old, self.view) = (kind, object, old, view)
   }
 
-  /// The maximum number of quotas that one Txn can charge besides its other writes. etcd allows 128
+  /// The maximum number of quotas that one Txn can update besides its other writes. etcd allows 128
   /// operations.
   private static let chargesMax = 64
 
@@ -66,8 +66,8 @@ public struct QuotaAdmission {
     }
   }
 
-  /// Adds a charge to a newer value of its quota. Returns nil if that exceeds a limit, or if the
-  /// quota has changed in a way that requires a new admission.
+  /// Applies a usage increase to a newer version of its quota. Returns nil if that exceeds a limit,
+  /// or if the quota has changed in a way that requires a new admission.
   public static func rebase(_ charge: SharedUpdate, onto latest: JSONObject) -> JSONObject? {
     let (old, new) = (CoreV1.ResourceQuota(charge.old), CoreV1.ResourceQuota(charge.new))
     var latest = CoreV1.ResourceQuota(latest)

@@ -5,7 +5,7 @@ public import ReconcilerKit
 /// The quota calculations that the quota reconciler uses.
 public enum QuotaStatusCalculator {
   /// Returns the quota with its current usage in the status, or nil if the status is up to date.
-  /// The view must contain every counted kind, up to the quota's revision.
+  /// `view` must contain every counted kind, up to the quota's revision.
   public static func withRecalculatedUsage(_ quota: StoredObject, in view: ClusterView)
     -> JSONObject?
   {

@@ -41,7 +41,7 @@ extension Validator {
         validator.within("preference") { $0.validateNodeSelectorTerm(term.preference) }
       }
     }
-    // Both types have the same fields.
+    // Affinity and anti-affinity have the same fields.
     let antiAffinity = affinity.podAntiAffinity.map { CoreV1.PodAffinity($0.json) }
     for (field, affinity) in [
       ("podAffinity", affinity.podAffinity), ("podAntiAffinity", antiAffinity),

@@ -219,7 +219,7 @@ extension Validator {
         validator.invalid(
           "loadBalancerClass", spec.fields.loadBalancerClass ?? "", "may not change once set")
       }
-      // Kubernetes validates this twice for an update.
+      // Kubernetes validates the class twice for an update.
       validator.validateLoadBalancerClass(spec)
     }
   }

@@ -30,7 +30,7 @@ extension Validator {
     return volumes
   }
 
-  /// The current path must be the source's field.
+  /// Validates one volume source. The current field path must be that of the source.
   mutating func validateVolumeSource(_ field: String, _ source: JSONObject) {
     switch field {
     case "emptyDir":

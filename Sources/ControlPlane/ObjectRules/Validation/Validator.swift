@@ -31,7 +31,7 @@ struct Validator {
 
   @inline(never) private mutating func pop() { path.removeLast() }
 
-  /// Runs `body` at a member of the current field.
+  /// Runs `body` with `field` appended to the current field path.
   mutating func within(_ field: String, _ body: (inout Validator) -> Void) {
     push(.field(field))
     body(&self)
@@ -50,7 +50,7 @@ struct Validator {
     pop()
   }
 
-  /// Runs `body` at a member, if it is an object.
+  /// Runs `body` with a member and its field path, if the member is an object.
   mutating func ifObject(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject) -> Void
   ) {
@@ -58,14 +58,14 @@ struct Validator {
     within(field) { body(&$0, object) }
   }
 
-  /// Runs `body` at a member, if it is set.
+  /// Runs `body` with a member and its field path, if the member is set.
   mutating func ifObject<View: ObjectView>(
     _ field: String, _ view: View?, _ body: (inout Validator, View) -> Void
   ) {
     if let view { within(field) { body(&$0, view) } }
   }
 
-  /// Runs `body` at each element of a list.
+  /// Runs `body` with each element of a list and its field path.
   mutating func forEach<Element>(
     _ field: String, _ elements: [Element], _ body: (inout Validator, Element) -> Void
   ) {

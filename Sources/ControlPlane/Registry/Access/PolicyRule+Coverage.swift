@@ -5,8 +5,8 @@ import Base
 extension PolicyRule {
   /// The maximum number of parts that a rule is split into. A larger rule counts as not covered.
   static let partsMax = 2_000
-  /// The maximum number of string comparisons in one call of `missing`. After that, no rule counts
-  /// as covered.
+  /// The maximum number of string comparisons in one call of `uncoveredRules`. After that, no rule
+  /// counts as covered.
   private static let comparisonsMax = 100_000_000
 
   /// Returns the parts of `requested` that `held` does not cover, as small rules: one group,

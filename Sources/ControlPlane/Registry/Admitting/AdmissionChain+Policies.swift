@@ -106,7 +106,7 @@ extension AdmissionChain {
     }
     var calls: [PolicyInvocation] = []
     for binding in bindings where try self.matchingVersion(for: binding.filter) != nil {
-      // Only an API server's view is guaranteed to contain the roles, and params of any kind.
+      // Only an API server's cache is guaranteed to contain the roles, and params of any kind.
       let lacksParams = binding.params != nil && paramKind.map(cachedKinds.contains) == false
       guard server != nil || !(policy.usesAuthorizer || lacksParams) else {
         throw Self.delegationError(of: policy)
@@ -126,7 +126,8 @@ extension AdmissionChain {
     return calls
   }
 
-  /// Returns params as a client would read them, in the version that the policy specifies.
+  /// Returns a policy's params object as a client would read them, in the version that the policy
+  /// specifies.
   private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(Rejection)
     -> JSONObject?
   {

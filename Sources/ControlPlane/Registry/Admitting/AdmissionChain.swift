@@ -10,7 +10,7 @@ import Schemas
 ///     validate: policies --> validating webhooks, concurrently
 ///
 /// The chain never blocks. If a response is missing, it throws `Rejection.awaitsWebhooks`. The API
-/// server then makes the calls and reruns the whole write against its current view. That run finds
+/// server then makes the calls and reruns the whole write against its current cache. That run finds
 /// the responses in its context, unless the requests have changed.
 public struct AdmissionChain {
   var request: AdmissionRequest

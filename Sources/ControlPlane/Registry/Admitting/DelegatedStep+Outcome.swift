@@ -5,9 +5,9 @@ public import ReconcilerKit
 
 extension DelegatedStep {
   public enum AdmissionOutcome: Hashable, Sendable {
-    /// The writer passes this transaction as `Step.admitted`.
+    /// The writer passes this transaction as `Step.admittedTransaction`.
     case admitted(ObjectTransaction)
-    /// An object that the step replaces has changed, so the writer must plan again.
+    /// An object that the `Step` replaces has changed, so the writer must plan again.
     case outdated
     case rejected(Rejection)
 
@@ -29,7 +29,8 @@ extension DelegatedStep {
       }
     }
 
-    /// Returns the body of a successful response. `transaction` is nil for an outdated step.
+    /// Returns the body of a successful response. `transaction` is nil if a replaced object has
+    /// changed.
     public static func responseBody(of transaction: ObjectTransaction?) -> Bytes {
       var json = JSONObject()
       guard let transaction else {

@@ -4,8 +4,8 @@ import Objects
 public import ReconcilerKit
 public import Schemas
 
-/// A step that its writer cannot convert to a Txn itself, because it needs a webhook or policy that
-/// only an API server can evaluate.
+/// A `Step` (a group of writes) that a component cannot convert to a Txn itself, because it needs a
+/// webhook or policy that only an API server can evaluate.
 ///
 ///     writer --intents--> API server --> webhooks and policies
 ///     writer <--compares and writes--'
@@ -69,7 +69,7 @@ extension DelegatedStep {
   public struct ReceivedStep {
     public let registry: ObjectRegistry
     public let manager: FieldManager?
-    /// Nil if an object that the step replaces has changed since.
+    /// The writes, or nil if an object that they replace has changed since they were planned.
     public let intents: [WriteIntent]?
 
     /// Throws `Rejection.badRequest` for a body that no writer of this version sends.

@@ -6,7 +6,7 @@ public import Schemas
 
 /// Support for manifests of custom kinds, whose CRDs may be among the same manifests.
 extension ManifestApplyPlanner {
-  /// Returns the API types after the CRDs among these manifests are applied to the view. Rejected
+  /// Returns the API types after the CRDs among these manifests are applied to `view`. Rejected
   /// CRDs are omitted.
   public func apiTypes(
     after manifests: [Manifest], in view: ClusterView, context: PlanContext
@@ -35,7 +35,7 @@ extension ManifestApplyPlanner {
     }
   }
 
-  /// Returns the manifest with its kind as the view now defines it, and the existing object in the
+  /// Returns the manifest with its kind as `view` now defines it, and the existing object in the
   /// manifest's version.
   static func resolveKindAndExistingObject(
     _ manifest: Manifest, in view: ClusterView

@@ -1,5 +1,6 @@
 public import Base
 import JSON
+import ObjectRules
 public import Objects
 public import ReconcilerKit
 public import Schemas
@@ -19,7 +20,7 @@ public struct ManifestApplyPlanner: Sendable {
     /// With `force`, fields owned by other managers are taken over.
     case serverSide(force: Bool)
 
-    /// The name that kubectl uses.
+    /// The field manager name that kubectl uses in this mode.
     public var defaultFieldManager: String {
       self == .clientSide ? "kubectl-client-side-apply" : "kubectl"
     }
@@ -34,7 +35,7 @@ public struct ManifestApplyPlanner: Sendable {
 
   public struct ManifestWrite {
     public let intent: WriteIntent
-    /// Has no writes if nothing changes.
+    /// The Txn, which has no writes if nothing changes.
     public let transaction: ObjectTransaction
     public let outcome: Outcome
     /// If set, an API server must admit the change, and `transaction` is only a prediction.
@@ -71,7 +72,7 @@ public struct ManifestApplyPlanner: Sendable {
     return keys
   }
 
-  /// Returns the distinct key prefixes that admission reads in addition to those keys.
+  /// Returns the distinct key prefixes that admission reads in addition to `keysToRead`.
   public func admissionKeyPrefixes(of manifests: [Manifest]) -> [Bytes] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
     var prefixes: [Bytes] = []
@@ -165,21 +166,22 @@ public struct ManifestApplyPlanner: Sendable {
       ?? ObjectTransaction()
   }
 
-  /// Returns the problems of applying these manifests in order to the view. Nothing is written.
+  /// Returns the problems of applying these manifests to `view`, in order. Nothing is written.
   public func predictProblems(
     of manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> [ManifestProblem] {
     simulateApply(manifests, in: view, context).problems
   }
 
-  /// Returns the view after applying the manifests, and the problems of those that failed.
+  /// Returns the cached cluster state after applying the manifests, and the problems of those that
+  /// failed.
   func simulateApply(
     _ manifests: [Manifest], in view: ClusterView, _ context: PlanContext
   ) -> (view: ClusterView, problems: [ManifestProblem]) {
     var problems: [ManifestProblem] = []
     var view = view
     var context = context
-    // Start above every revision in the view, as the store's next revisions would.
+    // Start above every revision in `view`, as the store's next revisions would.
     var revision = Int64.max / 2
     for manifest in manifests {
       if let account = missingServiceAccount(of: manifest, in: view) {

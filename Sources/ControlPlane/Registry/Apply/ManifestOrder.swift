@@ -33,7 +33,7 @@ enum ManifestOrder {
 }
 
 extension ManifestApplyPlanner {
-  /// The sort is stable.
+  /// Sorts dependencies first. Manifests of equal rank keep their order.
   public static func sortedInApplyOrder(_ manifests: [Manifest]) -> [Manifest] {
     manifests.enumerated()
       .map { (rank: ManifestOrder.rank(of: $0.element.kind), place: $0.offset, $0.element) }

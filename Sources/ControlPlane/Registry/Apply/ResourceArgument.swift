@@ -19,7 +19,7 @@ public struct ResourceArgument: Equatable, Sendable {
     case unknown(String)
     /// A Kubernetes kind that this cluster does not store.
     case notStored(Kind)
-    /// Both forms are mixed, such as `deploy/web` and `pods`.
+    /// A `kind/name` argument is mixed with a plain kind, such as `deploy/web` and `pods`.
     case mixed
     case noName(String)
     /// Several kinds are followed by names.

@@ -31,8 +31,8 @@ public enum CRDLifecycle {
     return resource.map { planEstablishment($0.definition, in: view, at: now) } ?? .nothing
   }
 
-  /// Returns the transaction of the next step, unless that deletes objects or the registry rejects
-  /// it.
+  /// Returns the transaction of the CRD's next planned `Step`, unless that deletes objects or the
+  /// registry rejects it.
   public static func statusTransaction(
     of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
   ) -> ObjectTransaction? {
@@ -119,7 +119,7 @@ public enum CRDLifecycle {
 
   /// Plans the deletion of a CRD's objects, and then the removal of its finalizer. No object is
   /// missed: each write of a custom object compares its CRD, and the kind only counts as empty in a
-  /// view that has reached the CRD's deletion.
+  /// cache that has reached the CRD's deletion.
   private static func planDeletion(
     _ object: StoredObject, _ resource: CustomResource?, in view: ClusterView, at now: WallTime
   ) -> ReconcilePlan {
