@@ -154,7 +154,7 @@ import Testing
     #expect(response.fields.values(of: "warning") == ["299 - \"unknown field \\\"zz\\\"\""])
   }
 
-  @Test func `an unknown field may be ignored`() {
+  @Test func `fieldValidation=Ignore drops an unknown field without a warning`() {
     let response = post(Self.unknown, query: "?fieldValidation=Ignore")
     #expect(response.code == 201 && response.json["zz"] == nil)
     #expect(response.fields["warning"] == nil)

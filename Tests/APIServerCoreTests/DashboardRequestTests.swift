@@ -16,7 +16,7 @@ import Testing
     return request
   }
 
-  @Test func `a request is handed over with its user's RBAC permissions`() throws {
+  @Test func `a dashboard request is passed on with its user's RBAC permissions`() throws {
     let scenario = RBACScenario()
     scenario.clusterRole("store", [["nonResourceURLs": ["/page/api/store"], "verbs": ["get"]]])
     scenario.bindCluster("store", to: RBACScenario.user("ada"))
@@ -41,7 +41,7 @@ import Testing
     #expect(secret(["cookie": "__Host-keelson-page-6444=c", "keelson-page-key": "k"]) == nil)
   }
 
-  @Test func `a session request gets the link's credentials instead of its own`() throws {
+  @Test func `a dashboard session uses the credentials that requested its sign-in link`() throws {
     let linkRequest = request([
       "authorization": "Bearer t", "impersonate-user": "ada", "accept": "a",
     ])

@@ -38,7 +38,7 @@ import Testing
         ))
   }
 
-  @Test func `a server without a populated view is live but not ready`() {
+  @Test func `a server whose cache is not yet populated is live but not ready`() {
     #expect(response("/livez", isFilled: false) == (200, "ok"))
     #expect(
       response("/readyz", isFilled: false)

@@ -212,7 +212,7 @@ import Testing
     #expect(renamed.code == 400)
   }
 
-  @Test func `the status subresource patches only the status, and the object all other fields`()
+  @Test func `a status patch changes only the status, and an object patch never does`()
     throws
   {
     let harness = harness()

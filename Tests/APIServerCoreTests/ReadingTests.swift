@@ -65,7 +65,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
       response.body.text.hasPrefix("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":"))
   }
 
-  @Test func `a get without a resourceVersion reflects every write even if the view lags`() {
+  @Test func `a get without a resourceVersion reflects every write even if the cache lags`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     harness.server.holdsDeliveries = true
     harness.put(map: 0, data: "2")
@@ -92,7 +92,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
 
   /// The changes may arrive after the read response that reports their revision, in the same step.
   @Test(arguments: [false, true])
-  func `a get uses the view at the end of the step`(isChangeFirst: Bool) throws {
+  func `a get needs no second read if the cache catches up at once`(isChangeFirst: Bool) throws {
     let harness = APIHarness(namespace: "w", maps: 1)
     let server = harness.server
     server.holdsDeliveries = true
@@ -225,7 +225,7 @@ extension Bytes {
 }
 
 @Suite struct `Lists` {
-  @Test func `a list returns all objects at the revision of the view`() {
+  @Test func `a list returns all objects at the revision of the cache`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let list = harness.send("GET", maps).json
     #expect(list["kind"] == "ConfigMapList" && list["apiVersion"] == "v1")

@@ -85,7 +85,7 @@ import Testing
     #expect(harness.store.revision == now)
   }
 
-  @Test func `an update replaces the version that it has read`() {
+  @Test func `an update replaces the object version that the client has read`() {
     let harness = harness()
     let created = harness.send("POST", maps, body: map).json
     let changed = harness.send("PUT", "\(maps)/cf", body: created.with("data", ["a": "2"]))

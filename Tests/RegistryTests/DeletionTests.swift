@@ -114,7 +114,7 @@ import Testing
         == .forbidden(.namespace, name: "default", reason: "this namespace may not be deleted"))
   }
 
-  @Test func `a stale view cannot create a pod in a terminating namespace`() throws {
+  @Test func `a writer with a stale cache cannot create a pod in a terminating namespace`() throws {
     var cluster = ClusterHistory(namespaces: ["a"])
     let stale = cluster.view
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])

@@ -77,7 +77,7 @@ import Testing
     #expect(PodDefaults.qosClass(of: members(["containers": .array(containers)])) == quality)
   }
 
-  @Test func `defaults are parsed from rows and set for missing fields`() {
+  @Test func `a table of default values is parsed and fills in missing fields`() {
     let tree = DefaultsTree(
       """
       a.b = "x"
@@ -103,7 +103,7 @@ import Testing
     #expect(applied(["a": 5, "list": ["c": 1]]) == ["a": 5, "list": ["c": 1]])
   }
 
-  @Test func `a malformed defaults row traps`() async {
+  @Test func `a malformed row in a table of default values traps`() async {
     await #expect(processExitsWith: .failure) { _ = DefaultsTree("a.b 3") }
     await #expect(processExitsWith: .failure) { _ = DefaultsTree("a = x") }
     await #expect(processExitsWith: .failure) { _ = DefaultsTree("a = 1\na = 2") }

@@ -199,7 +199,7 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
     #expect(try cells(.pod, .object(lost))[2] == "Unknown")
   }
 
-  @Test func `the other kinds show their expected cells`() throws {
+  @Test func `Deployments and other built-in kinds have the expected table cells`() throws {
     let template: JSONValue = [
       "spec": [
         "containers": [["name": "c1", "image": "img:1"], ["name": "c2", "image": "img:2"]]

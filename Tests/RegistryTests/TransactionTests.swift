@@ -190,7 +190,7 @@ import Testing
     #expect(cluster.view[key] == nil)
   }
 
-  @Test func `a step's guards become comparisons`() throws {
+  @Test func `the preconditions of a group of writes become Txn compares`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     let step = Step(
@@ -205,7 +205,7 @@ import Testing
       ])
   }
 
-  @Test func `two objects of one collection in a step trap`() async {
+  @Test func `writing two objects of one collection in one transaction traps`() async {
     await #expect(processExitsWith: .failure) {
       let registry = ObjectRegistry(writer: "t")
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))

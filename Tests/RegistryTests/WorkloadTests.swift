@@ -151,7 +151,7 @@ import Testing
     #expect(cluster.current(pod)?.meta.deletionGraceSeconds == 1)
   }
 
-  @Test func `the same seed gives the same names`() throws {
+  @Test func `the same random seed generates the same object name and UID`() throws {
     var names: Set<String> = []
     for _ in 0..<2 {
       var cluster = ClusterHistory(seed: 7)

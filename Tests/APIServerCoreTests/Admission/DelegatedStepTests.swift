@@ -87,14 +87,16 @@ import Testing
     #expect(rejection.code == 403 && rejection.message.hasSuffix("denied the request: no"))
   }
 
-  @Test func `a step whose object has changed is outdated and is sent to no webhook`() throws {
+  @Test
+  func `a delegated write to a changed object is outdated and is sent to no webhook`() throws {
     let old = try pod()
     scenario.send(
       "PATCH", Scenario.pods + "/p", ["metadata": ["labels": ["a": "b"]]], fields: Scenario.merge)
     #expect(delegate(.bind(pod: old, node: "n1")) == .outdated && scenario.calls.count == 1)
   }
 
-  @Test func `only the control plane may delegate, and the scheduler only for its kinds`() throws {
+  @Test
+  func `only the control plane may delegate admission, the scheduler only for its kinds`() throws {
     let codes = [.alice, Self.scheduler, Self.manager, .administrator].map {
       code(delegate(Self.map, as: $0))
     }
@@ -103,7 +105,7 @@ import Testing
     #expect(scenario.calls.last?.request["userInfo"]?["username"] == "system:kube-scheduler")
   }
 
-  @Test func `malformed steps are rejected`() throws {
+  @Test func `malformed delegated writes are rejected`() throws {
     let revision = JSONValue.number(try pod().modRevision)
     func intent(_ verb: JSONValue, _ key: JSONValue = "/registry/pods/default/p") -> JSONValue {
       ["verb": verb, "key": key, "revision": revision, "value": [:]]

@@ -34,7 +34,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   }
 
   @Test(arguments: [false, true])
-  func `one of two servers wins and the other rejects its request`(isStale: Bool) {
+  func `of two servers that race for the last unit of quota, one responds with 403`(isStale: Bool) {
     let (cluster, late, early) = cluster()
     late.holds = isWrite
     let id = late.begin("POST", pods, body: pod("x"))
@@ -53,7 +53,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
     #expect(cluster.view.objects(.pod).map(\.meta.name) == ["y"])
   }
 
-  @Test func `a user wins and the controller's Txn fails`() {
+  @Test func `a controller's Txn fails if a user takes the last unit of quota first`() {
     var (cluster, server, _) = cluster()
     let view = cluster.view
     #expect(server.send("POST", pods, body: pod("y")).code == 201)
@@ -67,7 +67,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
         == .rejected(code: 403, reason: "Forbidden", message: #"pods "x" "# + Self.full))
   }
 
-  @Test func `a controller wins and the user's request is rejected`() {
+  @Test func `a user's request is rejected if a controller takes the last quota first`() {
     var (cluster, server, _) = cluster()
     server.holds = isWrite
     let id = server.begin("POST", pods, body: pod("x"))
@@ -193,7 +193,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   }
 
   /// Such a server has seen neither change, and the earlier revisions are compacted.
-  @Test func `a server that started at that revision also sends all of its quotas`() {
+  @Test func `a new server resends all quotas that changed at a watch's resume revision`() {
     let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
       AdmissionObjects.quota(named: "b", ["pods": "4"]),

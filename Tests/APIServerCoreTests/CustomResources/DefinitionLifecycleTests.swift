@@ -34,7 +34,7 @@ import Testing
     #expect(cluster.create("Life", "a").code == 201)
   }
 
-  @Test func `a new CRD is served by another server whose view lags`() {
+  @Test func `a new CRD is served by another server whose cache lags`() {
     let other = cluster.harness.startServer()
     other.holdsDeliveries = true
     cluster.define("Life")

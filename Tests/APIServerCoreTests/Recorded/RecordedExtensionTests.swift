@@ -91,7 +91,8 @@ import Testing
     }
   }
 
-  @Test func `every row is asserted, except for at most 2 % that are listed`() async throws {
+  @Test
+  func `every recorded Kubernetes response is checked, except a listed 2 % at most`() async throws {
     let noted = Guarded<Set<RowLocation>>([])
     try await RowLocation.$compared.withValue(noted) {
       try await withThrowingTaskGroup(of: Void.self) { group in

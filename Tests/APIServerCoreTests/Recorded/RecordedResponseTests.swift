@@ -54,7 +54,7 @@ private let skippedCauses: [String: String] = [
   @Test(arguments: [
     ("validation.md", "validation-inputs.json", 542), ("defaults.md", "defaults-inputs.json", 147),
   ])
-  func `every recorded row is asserted or listed as skipped`(
+  func `every recorded Kubernetes response is checked or listed as skipped`(
     table: String, inputs: String, count: Int
   ) throws {
     let rows = try RecordedTable(table).rows.map(\.title)
@@ -70,7 +70,7 @@ private let skippedCauses: [String: String] = [
   }
 
   @Test(arguments: cases)
-  private func `the response matches the recorded row`(row: Case) throws {
+  private func `the response matches the one recorded from Kubernetes`(row: Case) throws {
     let (input, row) = (row.input, row.row)
     var cluster = RecordedCluster()
     if row.cells[1].hasPrefix("(stream") {
@@ -260,7 +260,7 @@ private let skippedCauses: [String: String] = [
 
   private func pod(_ spec: JSONValue) -> JSONValue { ["metadata": ["name": "x"], "spec": spec] }
 
-  @Test func `the order is authorization, decoding, namespace, admission, validation, quota`() {
+  @Test func `a create checks authorization, body, namespace, admission, validity, then quota`() {
     let alice = ClientCertificate(commonName: "alice", organizations: [])
     #expect(code(pod("a"), user: alice).0 == 403)
     #expect(code(pod("a"), in: "none").0 == 400)

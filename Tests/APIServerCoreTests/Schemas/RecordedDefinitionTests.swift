@@ -26,7 +26,7 @@ import Testing
     return response
   }
 
-  @Test func `each recorded row has exactly one input`() {
+  @Test func `each recorded Kubernetes response has exactly one test input`() {
     #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.title))
   }
 
