@@ -13,7 +13,7 @@ import Transport
 ///     StoreCaller ---------+--> APICore --+--> StoreCaller
 ///     workers ------------/               \--> workers, UpstreamProxy, DashboardRequestRunner
 ///
-/// If the core can respond immediately, the response is sent in the same loop iteration as the
+/// If `APICore` can respond immediately, the response is sent in the same loop iteration as the
 /// request. All methods must be called on the loop's thread.
 public final class APIServer {
   private let loop: EventLoop
@@ -53,8 +53,8 @@ public final class APIServer {
     static let writeBufferMarks = TCPConnection.Watermarks(low: 64 << 10, high: 256 << 10)
   }
 
-  /// Listens immediately, and serves requests once the watch cache is filled. Until then, the API
-  /// server that this one replaces, if any, keeps serving.
+  /// Creates a server that listens immediately, and serves requests once the watch cache is filled.
+  /// Until then, the API server that this one replaces, if any, keeps serving.
   public init(
     _ configuration: APIServerConfiguration, client: StoreClient, workers: WorkerPool,
     loop: EventLoop, logger: Logger
@@ -79,7 +79,7 @@ public final class APIServer {
     externalCaller = OutboundCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
-    // The core and the history share one connection, so that the store sends the events of their
+    // `APICore` and the history share one connection, so that the store sends the events of their
     // watches together.
     let storeCaller = StoreEffectExecutor(client: client, logger: logger) { [weak self] event in
       if self?.history?.tryHandle(event) != true { host.enqueue(.store(event)) }
@@ -126,7 +126,8 @@ public final class APIServer {
     Privileges.dropCapabilities()
   }
 
-  /// Obtains the predecessor's sockets now, so that a wrong PID causes an error at startup.
+  /// Obtains the sockets of the API server that this one replaces now, so that a wrong PID causes
+  /// an error at startup.
   private func takeOver(
     _ predecessor: PredecessorServer, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
@@ -176,7 +177,8 @@ public final class APIServer {
     loop.schedule(after: Limits.shutdownTimeout) { [weak self] in self?.finishShutdown() }
   }
 
-  /// Waits briefly for clients that are about to send a request, and then drains.
+  /// Waits briefly for clients that are about to send a request, and then closes the connections
+  /// gracefully.
   private func drain(by limit: Instant) {
     if dispatcher?.expectsRequests(within: Limits.idleThreshold) == true, Machine.now() < limit {
       loop.schedule(after: Limits.pollInterval) { [weak self] in self?.drain(by: limit) }
@@ -214,7 +216,7 @@ public final class APIServer {
     case .head(let id, let status, let fields): responses?.sendHead(id, status, fields)
     case .body(let id, let bytes, let isLast): responses?.sendBody(id, bytes, isLast: isLast)
     case .abort(let id): responses?.abort(id)
-    case .callShell(let id, let query): handleQuery(query, of: id)
+    case .callShell(let id, let request): perform(request, for: id)
     case .handOver(let id, let fields): dispatcher?.markRelayed(id, adding: fields)
     case .audit(let events): auditLog?.append(events)
     case .forward(let id, let request): upstreams?.forwardRequest(id, request)
@@ -238,10 +240,13 @@ public final class APIServer {
     }
   }
 
-  private func handleQuery(_ query: ShellRequest, of id: RequestID) {
-    switch query {
-    case .verify(let token): performTokenOperation(.verify(token), of: id)
-    case .sign(let claims): performTokenOperation(.sign(claims), of: id)
+  private func perform(_ request: ShellRequest, for id: RequestID) {
+    let respond = { [host] (response: ShellResponse) in host.enqueue(.shellResponded(id, response))
+    }
+    switch request {
+    case .verify(let token):
+      withTokenKeys(for: id) { .verified(claims: try? $0.verifier.verifiedClaims(of: token)) }
+    case .sign(let claims): withTokenKeys(for: id) { $0.sign(claims) }
     case .check(let token, let keys):
       runOnWorker(for: id) {
         .verified(claims: JSONWebKey.verifiedClaims(of: token, signedByOneOf: keys))
@@ -255,28 +260,26 @@ public final class APIServer {
         }
       }
     case .usage(let agents): usage.requestUsage(agents, for: id)
-    case .call(let calls):
-      externalCaller.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
+    case .call(let calls): externalCaller.sendAll(calls) { respond(.called($0)) }
     case .callAgents(let calls):
-      NodeAgentRequestBatch.sendAll(calls, by: agents) { [host] in
-        host.enqueue(.shellResponded(id, .called($0)))
-      }
-    case .callExtensions(let calls):
-      frontProxy.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
+      NodeAgentRequestBatch.sendAll(calls, by: agents) { respond(.called($0)) }
+    case .callExtensions(let calls): frontProxy.sendAll(calls) { respond(.called($0)) }
     case .metrics:
       metrics.unreadableKeys.set(host.core.unreadableKeyCount)
       let metricsText = metrics.render(revision: host.core.revision, watches: host.core.watchCount)
-      host.enqueue(.shellResponded(id, .metrics(Bytes(metricsText + host.core.flowControlMetrics))))
+      respond(.metrics(Bytes(metricsText + host.core.flowControlMetrics)))
     }
   }
 
   /// Signs or verifies a token off the event loop, because each signature takes 0.1 ms.
-  private func performTokenOperation(_ operation: TokenOperation, of id: RequestID) {
+  private func withTokenKeys(
+    for id: RequestID, _ body: @escaping @Sendable (TokenKeys) -> ShellResponse
+  ) {
     guard let tokens else {
       return host.enqueue(
         .shellResponded(id, .failed("this API server has no service account keys")))
     }
-    runOnWorker(for: id) { tokens.perform(operation) }
+    runOnWorker(for: id) { body(tokens) }
   }
 
   private func runOnWorker(for id: RequestID, _ body: @escaping @Sendable () -> ShellResponse) {

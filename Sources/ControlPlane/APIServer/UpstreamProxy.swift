@@ -34,7 +34,8 @@ final class UpstreamProxy {
     /// The timeout for a node agent's response headers. An agent sends them immediately, even for
     /// `kubectl logs --follow`, so this only has to allow for a slow agent.
     static let agentHead = Duration.seconds(30)
-    /// A pod may hold a request open until it has data (long polling).
+    /// The timeout for a pod's response headers. A pod may hold a request open until it has data
+    /// (long polling).
     static let podHead = Duration.seconds(3_600)
   }
 
@@ -131,19 +132,17 @@ final class UpstreamProxy {
     case .closed(let id):
       guard let proxied = streams.removeValue(forKey: id) else { return false }
       proxied.stream.cancel()
-      return true
     case .congested(let id):
       guard let proxied = streams[id] else { return false }
       proxied.stream.pauseReading()
-      return true
     case .writable(let id):
       guard let proxied = streams[id] else { return false }
       proxied.stream.resumeReading()
-      return true
     case .start, .request, .store, .shellResponded, .relayed, .rejected, .objectsDecoded, .tick,
       .stop:
       return false
     }
+    return true
   }
 
   /// Ends all proxied requests. Clients can reconnect to another API server.

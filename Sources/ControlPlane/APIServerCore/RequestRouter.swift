@@ -44,8 +44,8 @@ public struct APISettings: Equatable, Sendable {
 
 /// Routes an authenticated request to its handler.
 enum RequestRouter {
-  /// Runs repeatedly until it responds (see `RequestState`). A thrown error becomes the response
-  /// once the view is fresh.
+  /// Returns the next action for a request, and is called again after each wait (see
+  /// `RequestState`). A thrown error becomes the response once the cache is up to date.
   static func routeRequest(
     _ exchange: inout RequestState, _ serving: ServerContext, _ context: inout PlanContext
   ) throws(APIStatus) -> HandlerAction {
@@ -56,7 +56,7 @@ enum RequestRouter {
       try checkTimeout(exchange.info)
       if let verdict = DashboardRequest.handleRequest(exchange, serving) { return verdict }
       if let verdict = try HistoryRequest.handleRequest(exchange, serving) { return verdict }
-      if let verdict = try Authorization.authorize(&exchange, serving) { return verdict }
+      try Authorization.authorize(&exchange, serving)
     }
     if let verdict = try ExtensionProxy.handleRequest(&exchange, serving, random: &context.random) {
       return verdict
@@ -125,7 +125,7 @@ enum RequestRouter {
     )
   }
 
-  /// Serves `/metrics`, which the shell renders.
+  /// Serves `/metrics`, which `APIServer` renders.
   private static func serveMetrics(_ exchange: RequestState) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get else { throw .noSuchPath }
     switch exchange.shellResponse(to: .metrics) {
@@ -139,11 +139,8 @@ enum RequestRouter {
     }
   }
 
-  /// Whether the error is caused by the request itself, so that a newer view cannot change it.
+  /// Whether the error is caused by the request itself, so that a newer cache cannot change it.
   static func isIndependentOfView(_ status: APIStatus) -> Bool {
-    switch status.code {
-    case 400, 401, 405, 406, 413, 415: true
-    default: false
-    }
+    [400, 401, 405, 406, 413, 415].contains(status.code)
   }
 }

@@ -17,7 +17,8 @@ struct AdmissionProgress: Sendable {
   var inFlight: [PendingCall] = []
   /// The in-flight call to a CRD's conversion webhook.
   var converting: (call: ConversionCall, conversion: ConversionWebhookCall)?
-  /// The warnings from admitting the request's own document. Nil until it is admitted.
+  /// The warnings from admitting a request body that is not stored, such as an Eviction. Nil until
+  /// the body is admitted.
   var documentWarnings: [String]?
 
   struct PendingCall: Sendable {
@@ -72,12 +73,12 @@ extension RequestState {
   }
 
   /// Returns the webhook calls that a write is waiting for, or throws its rejection. If there are
-  /// calls, `admissionContext` must have been called for this exchange.
+  /// calls, `admissionContext` must have been called for this request.
   mutating func handleRejection(
     after rejection: Rejection, _ serving: ServerContext, random: inout PRNG
   ) throws(APIStatus) -> HandlerAction {
     guard rejection.isWaitingForWebhook else { throw APIStatus(rejection) }
-    // With a stale view, a webhook would see an outdated object and then be called again.
+    // With a stale cache, a webhook would see an outdated object and then be called again.
     guard isFresh else { return .refresh }
     if case .awaitsWebhooks(let calls) = rejection {
       return callWebhooks(calls, serving, random: &random)
@@ -121,12 +122,16 @@ extension RequestState {
     -> AuthorizerQuery.Authorizer
   {
     { [access = serving.access] query in
-      let user = query.account.map { UserInfo(account: $0) } ?? writer
+      let account = query.account.map {
+        UserInfo(
+          name: UserInfo.serviceAccountName($0.namespace, $0.name),
+          groups: UserInfo.serviceAccountGroups($0.namespace))
+      }
       let resource = AccessAttributes.ResourceAttributes(
         group: query.group, plural: query.resource, subresource: query.subresource,
         namespace: query.namespace, name: query.name)
       let target = query.path.map(AccessAttributes.RequestTarget.path) ?? .resource(resource)
-      return access.allowReason(user, may: AccessAttributes(verb: query.verb, target))
+      return access.allowReason(account ?? writer, may: AccessAttributes(verb: query.verb, target))
     }
   }
 }
@@ -139,14 +144,6 @@ extension Rejection {
       .beingDeleted, .conflict, .failed, .denied, .needsAPIServer:
       false
     }
-  }
-}
-
-extension UserInfo {
-  fileprivate init(account: AuthorizerQuery.ServiceAccount) {
-    self.init(
-      name: Self.serviceAccountName(account.namespace, account.name),
-      groups: ["system:serviceaccounts", "system:serviceaccounts:\(account.namespace)"])
   }
 }
 

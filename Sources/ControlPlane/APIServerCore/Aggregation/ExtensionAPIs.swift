@@ -18,7 +18,8 @@ struct ExtensionAPIs: Sendable {
   private var schedules: [ExtensionAPI.Name: CheckSchedule] = [:]
 
   private struct CheckSchedule: Sendable {
-    /// Nil while a check is in flight and nothing has changed since it started.
+    /// When the next check is due, or nil while a check is in flight and nothing has changed since
+    /// it started.
     var due: Instant?
     var isChecking = false
     var failures = 0
@@ -35,7 +36,7 @@ struct ExtensionAPIs: Sendable {
     view[ObjectKey(kind, name: "\(name.version).\(name.group)")]
   }
 
-  // MARK: - View changes
+  // MARK: - Cache changes
 
   /// Applies changes. Returns the APIServices that no longer have a Service and are local again.
   mutating func apply(_ changes: [ObjectChange], now: Instant) -> [StoredObject] {
@@ -46,14 +47,13 @@ struct ExtensionAPIs: Sendable {
         if !apis.isEmpty { scheduleImmediateCheck(for: object, key, now: now) }
         continue
       }
-      let (old, new) = (
-        change.old.flatMap(ExtensionAPI.Spec.init), change.new.flatMap(ExtensionAPI.Spec.init)
-      )
+      let old = change.old.flatMap(ExtensionAPI.Spec.init)
+      let new = change.new.flatMap(ExtensionAPI.Spec.init)
       guard old != new else { continue }
       documents = ExtensionDiscovery.Cache([:])
       if let old { (apis[old.name], schedules[old.name]) = (nil, nil) }
       if let new {
-        (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), CheckSchedule(due: now))
+        (apis[new.name], schedules[new.name]) = (ExtensionAPI(spec: new), CheckSchedule(due: now))
       }
       if new == nil, let stored = change.new { local.append(stored) }
     }

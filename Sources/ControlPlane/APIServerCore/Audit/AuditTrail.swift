@@ -21,7 +21,7 @@ struct AuditTrail: Sendable {
   private let policy: AuditPolicy
   private var random: PRNG
   private var records: [RequestID: RequestRecord] = [:]
-  /// The new events. The owner drains them after each step.
+  /// The new events. `APICore` removes them at the end of each call of `step`.
   var events: [AuditEvent] = []
 
   private struct RequestRecord: Sendable {
@@ -154,8 +154,7 @@ struct AuditTrail: Sendable {
   }
 
   private static func isLongRunning(_ event: AuditEvent) -> Bool {
-    guard let info = event.request.info else { return false }
-    return info.isLongRunning
+    event.request.info?.isLongRunning == true
   }
 
   private static func includesResponse(_ event: AuditEvent) -> Bool {

@@ -2,7 +2,7 @@ import Base
 import Objects
 import ReconcilerKit
 
-/// Authenticates a bearer token. The shell verifies the signature; everything else is validated
+/// Authenticates a bearer token. `APIServer` verifies the signature; everything else is validated
 /// here on each request.
 enum TokenAuthentication {
   enum Outcome: Sendable {
@@ -102,7 +102,7 @@ enum TokenAuthentication {
       return .rejected(reason: "service account token is not valid yet")
     }
     guard referencedObjectsExist(claims, in: serving.view, serving.now) else {
-      // The objects that the token refers to may be newer than the view.
+      // The objects that the token refers to may be newer than the cache.
       return exchange.isFresh ? .rejected() : .verdict(.refresh)
     }
     return .user(UserInfo(claims), audiences: common)
@@ -171,17 +171,12 @@ extension UserInfo {
     }
     addExtra("credential-id", claims.id.isEmpty ? "" : "JTI=\(claims.id)")
     var node = claims.node
-    var pod: ServiceAccountClaims.ObjectReference?
-    switch claims.bound {
-    case .pod(let bound): pod = bound
-    case .node(let bound): node = bound
-    case .secret, nil: break
-    }
+    if case .node(let bound) = claims.bound { node = bound }
     if let node {
       addExtra("node-name", node.name)
       addExtra("node-uid", node.uid)
     }
-    if let pod {
+    if case .pod(let pod) = claims.bound {
       addExtra("pod-name", pod.name)
       addExtra("pod-uid", pod.uid)
     }

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import Registry
 
-/// The cluster's RBAC roles and bindings, indexed by subject and updated as the view changes. A
+/// The cluster's RBAC roles and bindings, indexed by subject and updated as the cache changes. A
 /// decision reads only the bindings of the user.
 struct RBACIndex: Sendable {
   private var rules: [ObjectKey: [PolicyRule]] = [:]
@@ -25,7 +25,7 @@ struct RBACIndex: Sendable {
     let subject: String
   }
 
-  // MARK: - View changes
+  // MARK: - Cache changes
 
   mutating func apply(_ changes: [ObjectChange]) {
     for change in changes {
@@ -123,6 +123,10 @@ struct RBACIndex: Sendable {
       return false
     }
     return found.map(Self.describe)
+  }
+
+  func allows(_ user: UserInfo, _ attributes: AccessAttributes) -> Bool {
+    allowReason(user, may: attributes) != nil
   }
 
   /// Returns all rules that apply to the user: first the cluster-wide rules, then those of the

@@ -12,11 +12,6 @@ struct ConversionWebhookCall: Sendable {
   static let bytesMax = 1 << 20
   private static let timeoutSeconds: Int64 = 30
 
-  struct Request: Hashable, Sendable {
-    let object: JSONObject
-    let apiVersion: String
-  }
-
   let objects: [JSONObject]
   let apiVersion: String
   let call: OutboundCall
@@ -89,7 +84,7 @@ struct ConversionWebhookCall: Sendable {
     do throws(JSONError) {
       review = try JSONValue(parsing: body)
     } catch {
-      throw conversionError("json parse error: \(GoJSONErrorMessages.message(of: error, in: body))")
+      throw conversionError("json parse error: \(error.goMessage(in: body))")
     }
     guard let response = review["response"], !response.isNull else {
       throw conversionError("no response provided")
@@ -139,7 +134,7 @@ struct ConversionWebhookCall: Sendable {
 }
 
 extension ConversionWebhookCall {
-  /// Converts stored states for a reader of `custom`.
+  /// Creates a call that converts stored objects to the version `custom`.
   init(
     _ states: [ObjectState], to custom: CustomKindVersion, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) {
@@ -149,7 +144,7 @@ extension ConversionWebhookCall {
       to: custom.apiVersion, by: custom.definition, in: view, random: &random)
   }
 
-  /// Returns the original states, each with its converted value.
+  /// Returns the original objects, each with its converted value.
   func convertedStates(_ originals: [ObjectState], in shellResponse: ShellResponse)
     throws(APIStatus) -> [ObjectState]
   {

@@ -1,7 +1,7 @@
 public import ReconcilerKit
 public import Registry
 
-/// A request for a path below `/page`, which the core hands to the shell after authentication.
+/// A request for a path below `/page`, which `APICore` passes to `APIServer` after authentication.
 ///
 /// It is not authorized yet, because a browser needs the dashboard's files before it can sign in.
 /// The handler must call `requirePermission` or `allows` before it returns any cluster data.
@@ -26,9 +26,7 @@ public struct DashboardRequest: Sendable {
         access: serving.access))
   }
 
-  public func allows(_ attributes: AccessAttributes) -> Bool {
-    access.allowReason(user, may: attributes) != nil
-  }
+  public func allows(_ attributes: AccessAttributes) -> Bool { access.allows(user, attributes) }
 
   /// Throws 403 unless RBAC allows the user this action.
   public func requirePermission(_ attributes: AccessAttributes) throws(APIStatus) {

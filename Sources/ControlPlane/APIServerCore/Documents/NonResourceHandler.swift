@@ -11,18 +11,15 @@ enum NonResourceHandler {
   ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get || exchange.info.verb == .head else { throw .pageNotFound }
     switch exchange.info.target.path {
-    case "/":
-      return .respond(
-        APIResponse(.ok, ["content-type": "application/json"], body: rootPaths(serving)))
-    case "/version", "/version/":
-      return .respond(
-        APIResponse(.ok, ["content-type": "application/json"], body: Bytes(version.text())))
+    case "/": return .respond(APIResponse(json: rootPaths(serving)))
+    case "/version", "/version/": return .respond(APIResponse(json: version))
     default:
       if let verdict = HealthHandler.handleRequest(&exchange, serving) { return verdict }
       if let response = try TokenIssuerDiscovery.response(exchange, serving.settings) {
         return .respond(response)
       }
-      // Wait until the view is ready, because a client would treat missing custom kinds as deleted.
+      // Wait until the cache is ready, because a client would treat missing custom kinds as
+      // deleted.
       let hasCustomKinds = ["apis", "openapi"].contains(exchange.info.target.parts.first)
       if hasCustomKinds, !serving.isReady { return .refresh }
       let types = serving.view.types
@@ -50,7 +47,7 @@ enum NonResourceHandler {
   #endif
 
   /// Returns the served paths as meta/v1 RootPaths.
-  private static func rootPaths(_ serving: ServerContext) -> Bytes {
+  private static func rootPaths(_ serving: ServerContext) -> JSONValue {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
@@ -60,7 +57,6 @@ enum NonResourceHandler {
       paths += version.group.isEmpty ? ["/api"] : ["/apis", "/apis/\(version.group)"]
       paths.append(version.group.isEmpty ? "/api/\(version.name)" : "/apis/\(version.name)")
     }
-    let texts = Set(paths).sorted().map(JSONValue.string)
-    return Bytes((["paths": .array(texts)] as JSONValue).text())
+    return ["paths": .strings(Set(paths).sorted())]
   }
 }

@@ -27,7 +27,7 @@ struct FlowControl: Sendable {
   private var waitingCount = 0
   private var metrics = FlowMetrics()
 
-  enum AdmissionResult: Hashable, Sendable {
+  enum AdmissionResult: Sendable {
     case seated
     case queued
     case rejected
@@ -56,7 +56,7 @@ struct FlowControl: Sendable {
     configure(schemas: [], levels: [])
   }
 
-  // MARK: - View changes
+  // MARK: - Cache changes
 
   private static let schemaKind = Kind.stored(plural: "flowschemas")
   private static let levelKind = Kind.stored(plural: "prioritylevelconfigurations")

@@ -2,7 +2,7 @@ import Base
 public import ReconcilerKit
 public import Registry
 
-/// A request for the cluster history, which the core hands to the shell after authentication.
+/// A request for the cluster history, which `APICore` passes to `APIServer` after authentication.
 ///
 /// It is not authorized yet, because the permissions are those of the objects in the response.
 public struct HistoryRequest: Sendable {
@@ -45,7 +45,7 @@ public struct HistoryRequest: Sendable {
   }
 
   public static func unavailable(_ reason: String) -> APIStatus {
-    APIStatus(503, "ServiceUnavailable", "the history is not available: \(reason)")
+    .serviceUnavailable("the history is not available: \(reason)")
   }
 
   /// Returns nil for any other request.
@@ -57,7 +57,7 @@ public struct HistoryRequest: Sendable {
     }
     let request = HistoryRequest(
       exchange.info.target, user: user.name, view: serving.view, revision: serving.revision
-    ) { [access = serving.access] in user.isMaster || access.allowReason(user, may: $0) != nil }
+    ) { [access = serving.access] in access.allows(user, $0) }
     guard let request else { return nil }
     guard user != .anonymous, request.route != .records || user.isMaster else {
       throw Authorization.forbidden(user, Authorization.attributes(of: exchange.info))

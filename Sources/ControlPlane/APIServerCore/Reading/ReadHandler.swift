@@ -54,13 +54,11 @@ enum ReadHandler {
     _ key: ObjectKey, as version: Kind, _ exchange: inout RequestState, _ serving: ServerContext
   ) throws(APIStatus) -> HandlerAction {
     let aspect = try aspect(exchange.info)
-    let representation: ResponseFormat
-    if let known = exchange.representation {
-      representation = known
-    } else {
-      representation = try ResponseFormat(exchange, of: .object)
-      exchange.representation = representation
-    }
+    let representation =
+      if let known = exchange.representation { known } else {
+        try ResponseFormat(exchange, of: .object)
+      }
+    exchange.representation = representation
     let state: ObjectState?
     switch try RequestedRevision(exchange.info.target["resourceVersion"] ?? "", isWatch: false) {
     case .latest:
@@ -69,13 +67,13 @@ enum ReadHandler {
           try self.decodeState(value, key, serving.view)
         }
       } else if serving.isReady, exchange.storeRevision == nil {
-        // One store read gives all concurrent requests the revision that the view must reach.
+        // One store read gives all concurrent requests the revision that the cache must reach.
         exchange.waitsBriefly = true
         return .refresh
       } else if serving.isReady, let needed = exchange.storeRevision, serving.revision >= needed {
         state = serving.view[key].flatMap(ObjectState.init)
       } else {
-        // The view is behind, so read the object from the store.
+        // The cache is behind, so read the object from the store.
         return .read(RangeRequest(key: StoreKey.object(key).bytes))
       }
     case .any:
@@ -88,16 +86,15 @@ enum ReadHandler {
       if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
     }
     guard let state else {
-      // This result came from the store, so a retry with a fresher view is pointless.
+      // The store itself reported the object as missing, so a retry with a newer cache is
+      // pointless.
       return .respond(APIStatus(.notFound(key.kind, name: key.name)).response)
     }
+    let (kind, now) = (aspect == .scale ? Scale.kind : version, serving.now)
     guard let custom = version.custom else {
-      return .respond(
-        representation.response(
-          .ok, responseState(state, as: aspect, serving),
-          as: aspect == .scale ? Scale.kind : version, now: serving.now))
+      let shown = responseState(state, as: aspect, serving)
+      return .respond(representation.response(.ok, shown, as: kind, now: now))
     }
-    let now = serving.now
     guard aspect == .scale || custom.definition.webhook != nil else {
       return .respond(representation.response(.ok, state, as: version, now: now))
     }
@@ -105,8 +102,7 @@ enum ReadHandler {
       states throws(APIStatus) in
       let state =
         aspect == .scale ? try Scale.scaleState(of: states[0], custom, version) : states[0]
-      return .respond(
-        representation.response(.ok, state, as: aspect == .scale ? Scale.kind : version, now: now))
+      return .respond(representation.response(.ok, state, as: kind, now: now))
     }
   }
 
@@ -134,7 +130,7 @@ enum ReadHandler {
     }
   }
 
-  /// Decodes a stored value, unless the view already has it. Throws 500 if it is unreadable.
+  /// Decodes a stored value, unless the cache already has it. Throws 500 if it is unreadable.
   static func decodeState(
     _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) throws(APIStatus) -> ObjectState? {
@@ -146,7 +142,7 @@ enum ReadHandler {
     }
   }
 
-  /// Returns nil once the view has reached the revision. Waits for a limited time for a revision
+  /// Returns nil once the cache has reached the revision. Waits for a limited time for a revision
   /// that the store does not have.
   static func waitForRevision(
     _ revision: Int64, _ exchange: RequestState, _ serving: ServerContext

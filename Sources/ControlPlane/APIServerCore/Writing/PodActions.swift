@@ -42,7 +42,7 @@ extension WriteRequest {
     return commitAction(exchange, transaction, isDryRun: options.isDryRun)
   }
 
-  /// Decodes the body of an action, which must name the same pod as the path.
+  /// Decodes a Binding or an Eviction, which must name the same pod as the path.
   private func decodeAction(
     _ kind: Kind, _ exchange: inout RequestState, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
@@ -84,7 +84,7 @@ extension WriteRequest {
     let options = try WriteOptions(exchange)
     let eviction = try decodeAction(.eviction, &exchange, options)
     let request = try DeleteRequest(MetaV1.DeleteOptions(value: eviction["deleteOptions"]))
-    // A Txn cannot assert that a pod has no budget, so the view must contain every budget.
+    // A Txn cannot assert that a pod has no budget, so the cache must contain every budget.
     guard exchange.isFresh else { return .refresh }
     let pod = try requireExistingObject()
     try checkPreconditions(request, pod)

@@ -50,11 +50,6 @@ struct StrictFieldChecker {
     errors(in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))
   }
 
-  private init(text: [UInt8], isPatch: Bool) {
-    self.text = text
-    self.isPatch = isPatch
-  }
-
   // MARK: - Values
 
   private mutating func readValue(_ shape: ExpectedType) {
@@ -157,7 +152,7 @@ extension StrictFieldChecker.ExpectedType {
     if case .opaque = self { true } else { false }
   }
 
-  /// Returns the shape of a member, or nil if it is unknown.
+  /// Returns the expected type of an object member, or nil if the member is unknown.
   fileprivate func memberType(_ name: String) -> Self? {
     switch self {
     case .type(.object(let type)):

@@ -8,8 +8,8 @@ import Schemas
 
 /// Handles POST, PUT, PATCH and DELETE.
 ///
-/// Each verb reads the object from the view, has the registry build a Txn, and responds with the
-/// Txn's result. If the Txn's compares fail, the handler runs again with a newer view.
+/// Each verb reads the object from the cache, has the registry build a Txn, and responds with the
+/// Txn's result. If the Txn's compares fail, the handler runs again with a newer cache.
 enum WriteHandler {
   static func makeRegistry(_ settings: APISettings) -> ObjectRegistry {
     var registry = ObjectRegistry(writer: "keelson-apiserver")
@@ -39,20 +39,17 @@ enum WriteHandler {
     of write: inout WriteRequest, _ exchange: inout RequestState
   ) throws(APIStatus) -> HandlerAction {
     if let verdict = try write.convertCurrent(&exchange) { return verdict }
-    if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
-      let verdict = try write.handleSubresource(subresource, &exchange)
-      exchange.warnings += write.warnings
-      return verdict
-    }
-    let verdict: HandlerAction
-    switch exchange.info.verb {
-    case .create: verdict = try write.handleCreate(&exchange)
-    case .update: verdict = try write.handleUpdate(&exchange)
-    case .patch: verdict = try write.handlePatch(&exchange)
-    case .delete: verdict = try write.handleDelete(&exchange)
-    case .deletecollection: verdict = try write.deleteCollection(&exchange)
-    case .get, .list, .watch, .post, .put, .head, .options: throw .noSuchPath
-    }
+    let subresource = exchange.info.resource?.subresource ?? ""
+    let verdict =
+      switch exchange.info.verb {
+      case _ where !subresource.isEmpty: try write.handleSubresource(subresource, &exchange)
+      case .create: try write.handleCreate(&exchange)
+      case .update: try write.handleUpdate(&exchange)
+      case .patch: try write.handlePatch(&exchange)
+      case .delete: try write.handleDelete(&exchange)
+      case .deletecollection: try write.deleteCollection(&exchange)
+      case .get, .list, .watch, .post, .put, .head, .options: throw APIStatus.noSuchPath
+      }
     exchange.warnings += write.warnings
     return verdict
   }
@@ -81,7 +78,7 @@ enum WriteHandler {
   }
 }
 
-/// The state for handling one write request against one view of the cluster.
+/// The state for handling one write request against one revision of the cache.
 struct WriteRequest {
   let target: WriteTarget
   let representation: ResponseFormat
@@ -96,17 +93,7 @@ struct WriteRequest {
   /// The current custom object, converted to the version in the path.
   var convertedCurrent: StoredObject?
 
-  init(
-    target: WriteTarget, representation: ResponseFormat, serving: ServerContext,
-    context: PlanContext
-  ) {
-    self.target = target
-    self.representation = representation
-    self.serving = serving
-    self.context = context
-  }
-
-  /// The object that the path names, from the view.
+  /// The object that the path names, from the cache.
   var current: StoredObject? { convertedCurrent ?? serving.view[target.key] }
 
   /// Returns `current`, or throws 404.
@@ -137,7 +124,7 @@ struct WriteRequest {
 
   /// Commits a transaction, and responds with the object that the path names.
   ///
-  /// No-op writes and dry runs respond only from a fresh view.
+  /// No-op writes and dry runs respond only from an up-to-date cache.
   func commitAndRespond(
     _ exchange: RequestState, _ transaction: ObjectTransaction, isDryRun: Bool,
     _ aspect: ObjectAspect = .mainResource, _ status: StatusCode = .ok

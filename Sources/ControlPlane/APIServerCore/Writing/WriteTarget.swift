@@ -12,7 +12,7 @@ struct WriteTarget: Equatable, Sendable {
   /// Empty for a collection.
   let name: String
 
-  /// The pod that a `bindings` body names.
+  /// Creates the target for the pod that a Binding names.
   init(podOf binding: JSONObject, namespace: String) {
     (served, kind) = (.pod, .pod)
     self.namespace = namespace
@@ -39,12 +39,7 @@ struct WriteTarget: Equatable, Sendable {
   private static func validateVerb(
     _ verb: RequestInfo.Verb, of resource: Resource, _ requested: RequestInfo.ResourceRequest
   ) throws(APIStatus) {
-    let needsName: Bool
-    switch verb {
-    case .update, .patch, .delete: needsName = true
-    case .create, .deletecollection, .get, .list, .watch, .post, .put, .head, .options:
-      needsName = false
-    }
+    let needsName = verb == .update || verb == .patch || verb == .delete
     let hasRequiredNamespace = !resource.kind.isNamespaced || !requested.namespace.isEmpty
     if !hasRequiredNamespace && !requested.name.isEmpty { throw .noSuchPath }
     guard hasRequiredNamespace, needsName != requested.name.isEmpty,
@@ -54,7 +49,7 @@ struct WriteTarget: Equatable, Sendable {
     }
   }
 
-  /// The path must name an object.
+  /// The object's key. Use it only if the path names an object.
   var key: ObjectKey { ObjectKey(kind, namespace: namespace, name: name) }
 }
 

@@ -26,7 +26,11 @@ extension AdmissionChain {
     var byVersion: [String: ExpressionInputs] = [:]
     for (policy, bindings) in view.admission.validatingPolicies.bound {
       for call in try invocations(of: policy, bindings, &decisions) {
-        let inputs = try expressionInputs(in: call.version, cache: &byVersion)
+        let inputs =
+          if let known = byVersion[call.version.apiVersion] { known } else {
+            expressionInputs(try requestInVersion(call.version))
+          }
+        byVersion[call.version.apiVersion] = inputs
         decisions.evaluate(inputs.with(params: call.params), by: policy, call.binding)
       }
     }
@@ -102,7 +106,7 @@ extension AdmissionChain {
     }
     var calls: [PolicyInvocation] = []
     for binding in bindings where try self.matchingVersion(for: binding.filter) != nil {
-      // Only an API server's view is guaranteed to contain the roles, and params of any kind.
+      // Only an API server's cache is guaranteed to contain the roles, and params of any kind.
       let lacksParams = binding.params != nil && paramKind.map(cachedKinds.contains) == false
       guard server != nil || !(policy.usesAuthorizer || lacksParams) else {
         throw Self.delegationError(of: policy)
@@ -122,16 +126,8 @@ extension AdmissionChain {
     return calls
   }
 
-  private func expressionInputs(
-    in version: Kind, cache: inout [String: ExpressionInputs]
-  ) throws(Rejection) -> ExpressionInputs {
-    if let inputs = cache[version.apiVersion] { return inputs }
-    let created = expressionInputs(try requestInVersion(version))
-    cache[version.apiVersion] = created
-    return created
-  }
-
-  /// Returns params as a client would read them, in the version that the policy specifies.
+  /// Returns a policy's params object as a client would read them, in the version that the policy
+  /// specifies.
   private func paramsAsServed(_ params: StoredObject?, as kind: Kind?) throws(Rejection)
     -> JSONObject?
   {
