@@ -11,8 +11,9 @@ from real_kubernetes import API
 NAMESPACE = "bench"
 WRITERS = 8
 GROUPS = {"deployments": "apps", "statefulsets": "apps", "daemonsets": "apps", "jobs": "batch",
-          "endpointslices": "discovery.k8s.io", "poddisruptionbudgets": "policy", "networkpolicies": "networking.k8s.io"}
-CLUSTER_SCOPED = {"namespaces", "nodes", "persistentvolumes"}
+          "endpointslices": "discovery.k8s.io", "poddisruptionbudgets": "policy", "networkpolicies": "networking.k8s.io",
+          "leases": "coordination.k8s.io", "customresourcedefinitions": "apiextensions.k8s.io", "applications": "example.com"}
+CLUSTER_SCOPED = {"namespaces", "nodes", "persistentvolumes", "customresourcedefinitions"}
 Item = TypeVar("Item")
 
 
@@ -41,6 +42,13 @@ class Client:
 
     def create(self, resource: str, objects: Iterable[dict], namespace: str = NAMESPACE) -> None:
         self.for_each(lambda body: self.api.call("POST", path(resource, namespace=namespace), body), objects)
+
+    def patch(self, resource: str, name: str, patch_type: str, body: object) -> dict:
+        """Sends a patch of a type such as `merge-patch+json`. `name` may end with a subresource and a query."""
+        return self.api.call("PATCH", path(resource, name), body, headers={"Content-Type": f"application/{patch_type}"})
+
+    def apply(self, resource: str, body: dict) -> dict:
+        return self.patch(resource, f"{body['metadata']['name']}?fieldManager=gitops&force=true", "apply-patch+yaml", body)
 
     def items(self, resource: str, namespace: str = NAMESPACE) -> Iterator[dict]:
         token = None

@@ -1,6 +1,8 @@
 """The objects that the workloads create. Their size and structure follow common Helm charts."""
 
+import base64
 import hashlib
+import random
 
 RUN_TIME = {"keelson.dev/hollow-run-time": "1ms"}
 
@@ -106,3 +108,32 @@ def volume(name: str) -> dict:
     return {"metadata": {"name": name}, "spec": {
         "storageClassName": "static", "accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"},
         "hostPath": {"path": f"/srv/{name}"}}}
+
+
+def helm_release(name: str, version: int, status: str) -> dict:
+    """Returns the Secret in which Helm stores a release: 100 kB of compressed data, in Base64 twice."""
+    data = base64.b64encode(base64.b64encode(random.Random(f"{name}/{version}/{status}").randbytes(56_250)))
+    return {"type": "helm.sh/release.v1", "data": {"release": data.decode()}, "metadata": {
+        "name": f"sh.helm.release.v1.{name}.v{version}",
+        "labels": {"owner": "helm", "name": name, "status": status, "version": str(version)}}}
+
+
+def application_definition() -> dict:
+    """Returns the CustomResourceDefinition of an operator whose objects embed a pod template."""
+    condition = {"type": "object", "required": ["type"], "properties": {
+        name: {"type": "string"} for name in ("type", "status", "reason", "message")}}
+    schema = {"type": "object", "properties": {
+        "spec": {"type": "object", "properties": {
+            "replicas": {"type": "integer", "minimum": 0, "default": 1},
+            "template": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}},
+        "status": {"type": "object", "properties": {"observedGeneration": {"type": "integer"}, "conditions": {
+            "type": "array", "items": condition, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["type"]}}}}}
+    return {"metadata": {"name": "applications.example.com"}, "spec": {
+        "group": "example.com", "scope": "Namespaced", "names": {"plural": "applications", "kind": "Application"},
+        "versions": [{"name": "v1", "served": True, "storage": True, "subresources": {"status": {}},
+                      "schema": {"openAPIV3Schema": schema}}]}}
+
+
+def application(name: str) -> dict:
+    return {"apiVersion": "example.com/v1", "kind": "Application", "metadata": metadata(name),
+            "spec": {"template": template(name)}}

@@ -74,15 +74,19 @@ def namespaces(client: Client, size: int, measuring: Measuring) -> None:
             client.wait(resource, size, lambda found: found["metadata"]["namespace"].startswith("app-"), namespace="")
 
 
+def roll_out(client: Client, apps: list[str]) -> None:
+    client.for_each(lambda name: client.api.call("PATCH", path("deployments", name), {
+        "spec": {"template": {"metadata": manifests.template(name, version=2)["metadata"]}}}), apps)
+    client.wait_for_rollouts(len(apps), generation=2)
+
+
 def rollouts(client: Client, size: int, measuring: Measuring) -> None:
     """A rolling update of many Deployments behind Services."""
     apps = names(size // REPLICAS)
     deploy(client, apps, REPLICAS)
     old = {pod["metadata"]["uid"] for pod in client.items("pods")}
     with measuring():
-        client.for_each(lambda name: client.api.call("PATCH", path("deployments", name), {
-            "spec": {"template": {"metadata": manifests.template(name, version=2)["metadata"]}}}), apps)
-        client.wait_for_rollouts(len(apps), generation=2)
+        roll_out(client, apps)
     client.expect_pods(size)
     client.expect_endpoints(size)
     assert all("deletionTimestamp" in pod["metadata"] for pod in client.items("pods") if pod["metadata"]["uid"] in old)

@@ -27,11 +27,11 @@ class API:
     def connect(self):
         return http.client.HTTPSConnection("127.0.0.1", PORT, context=self.tls)
 
-    def call(self, method, path, body=None, tolerated=()):
+    def call(self, method, path, body=None, tolerated=(), headers=None):
         """Returns the answer's body, and fails on a refusal whose status is not tolerated."""
         kind = "strategic-merge-patch+json" if method == "PATCH" else "json"
-        request = (method, path, body and json.dumps(body).encode(),
-                   self.headers | {"Content-Type": f"application/{kind}"})
+        request = (method, path, body if isinstance(body, bytes) else body and json.dumps(body).encode(),
+                   self.headers | {"Content-Type": f"application/{kind}"} | (headers or {}))
         if not hasattr(self.local, "connection"):
             self.local.connection = self.connect()
         try:
