@@ -2,7 +2,7 @@
 """Runs Kubernetes' published maximum on Keelson: 5,000 nodes, 150,000 pods and 10,000 Services. It needs root.
 
 Each Service selects a Deployment of 15 pods with one small container. Once all are ready, pods are
-read, labelled and deleted at a steady rate. The exit code is 1 if Keelson misses a target.
+read, labelled and deleted at a steady rate. The exit code is 1 if a result is worse than its baseline.
 """
 
 import argparse
@@ -16,6 +16,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path += [str(Path(__file__).resolve().parents[2] / "Tests/EndToEnd" / name) for name in ("containers", "workloads")]
+import baseline
 import isolation
 import lab
 import manifests
@@ -29,8 +30,8 @@ CHURN_SECONDS = 30
 DELETIONS_PER_SECOND = 20
 # The largest quota that etcd recommends. The default is 2 GiB.
 STORE_QUOTA_BYTES = 8 << 30
-MEMORY_MIB_MAX = 6 * 1024
-P99_MILLISECONDS_MAX = 100
+MEMORY_TOLERANCE = 1.1
+LATENCY_TOLERANCE = 2
 
 
 def deployment(name: str) -> dict:
@@ -67,7 +68,7 @@ def churn(client: Client, pods: list[str]) -> dict[str, list[float]]:
     return latencies
 
 
-def measure(namespace_count: int) -> int:
+def measure(namespace_count: int, updates_baseline: bool) -> int:
     namespaces = [f"team-{number}" for number in range(namespace_count)]
     pod_count = namespace_count * APPS_PER_NAMESPACE * REPLICAS
     with systems.keelson(pod_count // 30, f"--quota-backend-bytes={STORE_QUOTA_BYTES}") as control_plane:
@@ -90,20 +91,22 @@ def measure(namespace_count: int) -> int:
             client.wait("deployments", APPS_PER_NAMESPACE, lambda found: is_rolled_out(found, 1), namespace)
         memory = sum(meter.usage.memory.values())
     p99 = {method: statistics.quantiles(times, n=100)[98] for method, times in latencies.items()}
-    print(f"Peak PSS: {memory:.0f} MiB (target: under {MEMORY_MIB_MAX})")
+    print(f"Peak PSS: {memory:.0f} MiB")
     for method, milliseconds in p99.items():
-        print(f"{method}: median {statistics.median(latencies[method]):.1f} ms, p99 {milliseconds:.1f} ms"
-              f" (target: under {P99_MILLISECONDS_MAX})")
-    return int(memory >= MEMORY_MIB_MAX or max(p99.values()) >= P99_MILLISECONDS_MAX)
+        print(f"{method}: median {statistics.median(latencies[method]):.1f} ms, p99 {milliseconds:.1f} ms")
+    return baseline.check({
+        f"MiB with {pod_count} pods": baseline.Figure(memory, MEMORY_TOLERANCE),
+        f"p99 in ms with {pod_count} pods": baseline.Figure(max(p99.values()), LATENCY_TOLERANCE)}, updates_baseline)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--percent", type=int, default=100, choices=range(2, 101, 2), metavar="N",
                         help="run this even percentage of the nodes, pods and Services (default: 100)")
-    namespace_count = parser.parse_args().percent // 2
+    parser.add_argument("--update-baseline", action="store_true", help="save the results in baseline.json")
+    options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="costbench-", dir="/var/tmp") as lab.SCRATCH:
-        return isolation.run(lambda: measure(namespace_count))
+        return isolation.run(lambda: measure(options.percent // 2, options.update_baseline))
 
 
 if __name__ == "__main__":

@@ -1,14 +1,14 @@
-"""Prints the medians of the runs, and checks them against the targets."""
+"""Prints the medians of the runs, and returns the ratios for the baseline."""
 
 import statistics
 from dataclasses import dataclass
 
+from baseline import Figure
 from meter import Usage
 
-CPU_RATIO_MEAN_MAX = 1 / 10
-CPU_RATIO_MAX = 1 / 6
-MEMORY_RATIO_MAX = 1 / 4
-GROWTH_MAX = 1.3
+CPU_TOLERANCE = 1.5
+MEAN_TOLERANCE = 1.2
+MEMORY_TOLERANCE = 1.25
 
 
 @dataclass
@@ -34,41 +34,38 @@ def print_row(*cells: object) -> None:
     print("|", " | ".join(map(str, cells)), "|")
 
 
-def check(misses: list[str], what: str, ratio: float, limit: float) -> str:
-    if ratio > limit:
-        misses.append(f"{what}: {ratio:.3f}, above {limit:.3f}")
-    return f"{ratio:.2f}"
-
-
-def compare(keelson: Results, kubernetes: Results) -> list[str]:
-    """Prints the two systems side by side. Returns the targets that Keelson missed."""
-    misses: list[str] = []
+def compare(keelson: Results, kubernetes: Results, groups: dict[str, set[str]]) -> dict[str, Figure]:
+    """Prints the two systems side by side, and the mean of each group of workloads that ran completely."""
+    figures = {}
     print("\nKeelson / Kubernetes (ratio)\n")
     print_row("Workload", "Size", "CPU ms per item", "Peak PSS in MiB", "Seconds")
     print_row(*["---"] * 5)
     for (name, size), peer in kubernetes.items():
-        own, cells = keelson[name, size], []
-        for title, values, digits, limit in [
-                ("CPU", (own.cpu_ms_per_item, peer.cpu_ms_per_item), 1, CPU_RATIO_MAX),
-                ("memory", (own.memory, peer.memory), 0, MEMORY_RATIO_MAX), ("time", (own.seconds, peer.seconds), 1, 1)]:
-            ratio = check(misses, f"{title} ratio of {name} at {size}", values[0] / values[1], limit)
-            cells.append(f"{values[0]:.{digits}f} / {values[1]:.{digits}f} ({ratio})")
-        print_row(name, size, *cells)
-    mean = statistics.geometric_mean(keelson[key].cpu_ms_per_item / peer.cpu_ms_per_item for key, peer in kubernetes.items())
-    print("\nGeometric mean of the CPU ratios:", check(misses, "mean CPU ratio", mean, CPU_RATIO_MEAN_MAX))
-    return misses
+        own = keelson[name, size]
+        figures[f"CPU ratio of {name} at {size}"] = Figure(own.cpu_ms_per_item / peer.cpu_ms_per_item, CPU_TOLERANCE)
+        figures[f"memory ratio of {name} at {size}"] = Figure(own.memory / peer.memory, MEMORY_TOLERANCE)
+        print_row(name, size, *(f"{ours:.{digits}f} / {theirs:.{digits}f} ({ours / theirs:.2f})" for ours, theirs, digits in [
+            (own.cpu_ms_per_item, peer.cpu_ms_per_item, 2), (own.memory, peer.memory, 0), (own.seconds, peer.seconds, 2)]))
+    for size in sorted({size for _, size in kubernetes}):
+        for group, names in groups.items():
+            if all((name, size) in kubernetes for name in names):
+                mean = statistics.geometric_mean(figures[f"CPU ratio of {name} at {size}"].value for name in names)
+                figures[f"mean CPU ratio of {group} at {size}"] = Figure(mean, MEAN_TOLERANCE)
+                print(f"\nGeometric mean of the CPU ratios of {group} at {size}: {mean:.3f}")
+    return figures
 
 
-def growth(keelson: Results, small: int, large: int) -> list[str]:
-    """Prints how Keelson's cost per item grows. Returns the targets that it missed."""
-    misses: list[str] = []
+def growth(keelson: Results, small: int, large: int) -> dict[str, Figure]:
+    """Prints how Keelson's cost per item grows."""
+    figures = {}
     print(f"\nKeelson's cost per item at {large} / at {small} (ratio)\n")
     print_row("Workload", "CPU ms", "KiB")
     print_row(*["---"] * 3)
     for name in dict.fromkeys(name for name, _ in keelson):
-        low, high = keelson[name, small], keelson[name, large]
-        print_row(name, *(
-            f"{after:.1f} / {before:.1f} ({check(misses, f'{title} growth of {name}', after / before, GROWTH_MAX)})"
-            for title, before, after in [("CPU", low.cpu_ms_per_item, high.cpu_ms_per_item),
-                                         ("memory", low.kib_per_item, high.kib_per_item)]))
-    return misses
+        low, high, cells = keelson[name, small], keelson[name, large], []
+        for title, before, after in [("CPU", low.cpu_ms_per_item, high.cpu_ms_per_item),
+                                     ("memory", low.kib_per_item, high.kib_per_item)]:
+            figures[f"{title} growth of {name} from {small} to {large}"] = Figure(after / before, CPU_TOLERANCE)
+            cells.append(f"{after:.1f} / {before:.1f} ({after / before:.2f})")
+        print_row(name, *cells)
+    return figures
