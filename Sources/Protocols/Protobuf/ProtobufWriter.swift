@@ -35,6 +35,13 @@ extension ByteBuffer {
     message.encode(into: &self)
   }
 
+  /// Starts a message whose length is not known yet. Returns the offset for `endPrefixed`.
+  @inlinable
+  public mutating func beginMessage(field: UInt32) -> Int {
+    write(varint: UInt64(field << 3 | 2))
+    return beginPrefixed()
+  }
+
   /// Writes a packed repeated int32 or enum. Writes nothing if it is empty.
   public mutating func write(packed values: [Int32], field: UInt32) {
     if values.isEmpty { return }

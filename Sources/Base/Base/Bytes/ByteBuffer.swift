@@ -89,6 +89,28 @@ public struct ByteBuffer: Sendable {
     write(bytes)
   }
 
+  /// Starts a value like that of `write(prefixed:)`, whose length is not known yet. Returns the
+  /// offset for `endPrefixed`.
+  @inlinable
+  public mutating func beginPrefixed() -> Int {
+    storage.append(0)
+    return storage.count - 1
+  }
+
+  /// Sets the length prefix at `offset` to the number of bytes after it.
+  @inlinable
+  public mutating func endPrefixed(at offset: Int) {
+    var (rest, offset) = (UInt64(storage.count - offset - 1), offset)
+    if rest >= 0x80 {
+      storage.insert(contentsOf: repeatElement(0, count: varintLength(rest) - 1), at: offset)
+    }
+    while rest >= 0x80 {
+      storage[offset] = UInt8(truncatingIfNeeded: rest) | 0x80
+      (rest, offset) = (rest >> 7, offset + 1)
+    }
+    storage[offset] = UInt8(truncatingIfNeeded: rest)
+  }
+
   /// Overwrites four bytes at `offset`, which were written before.
   @inlinable
   public mutating func patch(littleEndian value: UInt32, at offset: Int) {

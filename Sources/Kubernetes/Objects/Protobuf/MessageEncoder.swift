@@ -41,7 +41,7 @@ struct MessageEncoder {
     return buffer.take()
   }
 
-  private func writeField(
+  func writeField(
     _ value: JSONValue, _ field: FieldSchema, _ number: UInt32, at path: String,
     into buffer: inout ByteBuffer
   ) throws(ProtobufObjectError) {
@@ -85,7 +85,7 @@ struct MessageEncoder {
     return buffer.take()
   }
 
-  private func writeValue(
+  func writeValue(
     _ value: JSONValue, _ type: FieldType, _ number: UInt32, at path: String,
     into buffer: inout ByteBuffer
   ) throws(ProtobufObjectError) {

@@ -13,7 +13,7 @@ struct MessageFieldTable: Sendable {
 
   init() {}
 
-  private init(of type: TypeSchema) {
+  init(of type: TypeSchema) {
     for field in type.fields {
       switch field.wire {
       case .number(let number): slots[UInt32(number)] = .field(field)

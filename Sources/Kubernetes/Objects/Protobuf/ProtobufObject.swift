@@ -73,17 +73,40 @@ public enum ProtobufObject {
     return wrapInEnvelope(raw, apiVersion: apiVersion, kind: kind)
   }
 
-  public static func wrapInEnvelope(_ raw: Bytes, apiVersion: String, kind: String) -> Bytes {
-    var meta = ByteBuffer()
-    meta.write(string: apiVersion, field: 1)
-    meta.write(string: kind, field: 2)
-    var buffer = ByteBuffer()
+  /// Returns the message, without an envelope, for an object's text that the JSON parser accepts.
+  /// Returns nil if the object has no protobuf form.
+  public static func message(for json: Bytes, apiVersion: String, kind: String) -> Bytes? {
+    guard let index = Schema.kubernetes.typeIndex(apiVersion: apiVersion, kind: kind) else {
+      return nil
+    }
+    let type = Schema.kubernetes.types[index]
+    guard type.form == .fields, type.hasProtobuf else { return nil }
+    if let message = MessageTranscoder.message(for: json, typeIndex: index) { return message }
+    let options = JSONOptions(depthMax: .max, bytesMax: .max, duplicateMembers: .lastWins)
+    return try? MessageEncoder(depth: 0).encodeMessage(
+      JSONValue(parsing: json, options: options), type, at: kind)
+  }
+
+  /// Returns the bytes of an envelope that precede a message of `length` bytes.
+  public static func envelopeStart(length: Int, apiVersion: String, kind: String) -> Bytes {
+    var buffer = ByteBuffer(capacity: 96)
     buffer.write(magic)
-    buffer.write(bytes: meta.take(), field: 1)
-    buffer.write(bytes: raw, field: 2)
-    buffer.write(string: "", field: 3)
-    buffer.write(string: "", field: 4)
+    let typeMeta = buffer.beginMessage(field: 1)
+    buffer.write(string: apiVersion, field: 1)
+    buffer.write(string: kind, field: 2)
+    buffer.endPrefixed(at: typeMeta)
+    buffer.write(varint: 2 << 3 | 2)
+    buffer.write(varint: UInt64(length))
     return buffer.take()
+  }
+
+  /// The bytes of an envelope that follow the message: the empty fields 3 and 4.
+  public static let envelopeEnd = Bytes([3 << 3 | 2, 0, 4 << 3 | 2, 0])
+
+  public static func wrapInEnvelope(_ raw: Bytes, apiVersion: String, kind: String) -> Bytes {
+    Bytes(joining: [
+      envelopeStart(length: raw.count, apiVersion: apiVersion, kind: kind), raw, envelopeEnd,
+    ])
   }
 }
 
