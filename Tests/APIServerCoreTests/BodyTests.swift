@@ -51,6 +51,12 @@ import Testing
     #expect(response.json["message"] == "Request entity too large: limit is 3145728")
   }
 
+  @Test(arguments: [(1 << 20, 201), ((1 << 20) + 1, 422)])
+  func `the size of a ConfigMap's binary data does not include padding`(size: Int, code: Int) {
+    let data = Base64.encode(Bytes([UInt8](repeating: 7, count: size)))
+    #expect(post(#"{"metadata":{"name":"cf"},"binaryData":{"a":"\#(data)"}}"#).code == code)
+  }
+
   private static let unrecognized =
     "the object provided is unrecognized (must be of type ConfigMap): "
 

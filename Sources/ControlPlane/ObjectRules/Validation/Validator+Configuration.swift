@@ -30,8 +30,8 @@ extension Validator {
         validator.within(key: member.name) {
           $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
-        let count = member.value.string?.utf8.count ?? 0
-        bytes += field == "data" ? count : count / 4 * 3
+        let value = member.value
+        bytes += field == "data" ? value.string?.utf8.count ?? 0 : Self.decodedBytes(value)
       }
     }
     return bytes
