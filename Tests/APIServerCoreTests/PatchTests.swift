@@ -321,6 +321,26 @@ import Testing
     #expect(harness.send("GET", "\(maps)/aq").code == 404)
   }
 
+  @Test func `a repeated apply undoes a change that the cache has not received`() {
+    let harness = harness()
+    let (path, query) = ("\(maps)/ap", "?fieldManager=m1&force=true")
+    let yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ap\ndata:\n  a: '1'\n"
+    #expect(patch(harness, Self.apply, yaml, path, query: query).code == 201)
+    let other = harness.startServer()
+    harness.server.holdsDeliveries = true
+    let changed = other.send("PUT", path, body: ["metadata": ["name": "ap"], "data": ["a": "2"]])
+    #expect(changed.json["data"] == ["a": "2"])
+    let id = harness.server.begin(
+      "PATCH", path + query, fields: ["content-type": Bytes(Self.apply)],
+      body: [
+        "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "ap"], "data": ["a": "1"],
+      ])
+    harness.server.holdsDeliveries = false
+    harness.runUntilIdle()
+    #expect(harness.server.responses[id]?.code == 200)
+    #expect(other.send("GET", path).json["data"] == ["a": "1"])
+  }
+
   @Test(arguments: [
     ("?fieldManager=m", #"{"kind":"ConfigMap","metadata":{"name":"pt"}}"#, 400, ""),
     (

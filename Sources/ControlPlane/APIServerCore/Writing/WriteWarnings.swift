@@ -31,8 +31,9 @@ public enum WriteWarnings {
     case .update(let old, let object),
       .updateSubresource(let old, let object, .ephemeralContainers):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
-      let before = Set(contentWarnings(of: old.json, key.kind))
-      return contentWarnings(of: object, key.kind).filter { !before.contains($0) }
+      let warnings = contentWarnings(of: object, key.kind)
+      let before = warnings.isEmpty ? [] : Set(contentWarnings(of: old.json, key.kind))
+      return warnings.filter { !before.contains($0) }
     case .updateStatus, .updateSubresource, .bind, .delete, .put, .putMarker, .putRecord, .remove:
       return []
     }

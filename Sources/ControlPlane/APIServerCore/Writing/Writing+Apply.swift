@@ -11,6 +11,11 @@ extension WriteRequest {
     _ exchange: inout RequestState, _ aspect: ObjectAspect
   ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange, isApply: true)
+    // Such an apply usually changes nothing, and that response needs a fresh view. Refreshing first
+    // avoids merging twice.
+    if !exchange.isFresh, aspect == .mainResource, wasApplied(by: options.fieldManager) {
+      return .refresh
+    }
     var configuration = try Self.parseApplyConfiguration(&exchange, options)
     let manager = FieldManager(
       name: options.fieldManager, operation: .apply, apiVersion: target.served.apiVersion,
@@ -43,6 +48,12 @@ extension WriteRequest {
       : try aspect.intent(from: current, to: merged, target)
     let transaction = try transaction([intent], manager: manager)
     return try commitAndRespond(exchange, transaction, isDryRun: options.isDryRun, aspect)
+  }
+
+  private func wasApplied(by manager: String) -> Bool {
+    current?.json.metadata.managedFields.contains {
+      $0.manager == manager && $0.operation == "Apply"
+    } == true
   }
 
   /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
