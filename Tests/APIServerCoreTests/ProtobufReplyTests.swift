@@ -33,6 +33,46 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
     #expect(list.names == harness.send("GET", maps).json.names && list.names.count == count)
   }
 
+  @Test(arguments: 1...UInt64(3))
+  func `cached lists equal the encoded JSON list while objects change`(seed: UInt64) throws {
+    let harness = APIHarness(namespace: "w", maps: 200)
+    var random = PRNG(seed: seed)
+    for round in 0..<20 {
+      let patch: JSONValue = ["data": ["k": .string(String(repeating: "v", count: round * 4000))]]
+      let patched = harness.send(
+        "PATCH", "\(maps)/m\(random.randomBelow(200))",
+        fields: ["content-type": "application/merge-patch+json"], body: patch)
+      #expect(patched.code == 200)
+      let form =
+        random.randomBelow(3) == 0 ? ";as=PartialObjectMetadataList;g=meta.k8s.io;v=v1" : ""
+      func list(_ type: String) -> APIResponse {
+        harness.send("GET", maps, fields: ["accept": Bytes("application/\(type)\(form)")])
+      }
+      let expected = try ProtobufObject.encode(try #require(list("json").json.object))
+      #expect(list("vnd.kubernetes.protobuf").body == expected)
+    }
+  }
+
+  @Test func `the message cache stays within its limit and expires`() {
+    var cache = ProtobufMessageCache()
+    var format = ResponseFormat.plain
+    format.encoding = .protobuf
+    let data = String(repeating: "v", count: 1 << 20)
+    let value = Bytes("{\"metadata\":{\"name\":\"m\"},\"data\":{\"k\":\"\(data)\"}}")
+    func wasCached(_ number: Int, _ value: Bytes) -> Bool? {
+      let key = ObjectKey(.configMap, namespace: "w", name: "m\(number)")
+      return cache.message(of: ObjectState(key, value, revision: 1), as: .configMap, format)?
+        .wasCached
+    }
+    for number in 0..<40 { #expect(wasCached(number, value) == false) }
+    #expect(wasCached(0, value) == true && wasCached(39, value) == false)
+    #expect(wasCached(0, "{\"metadata\":{}}") == false)
+    #expect(cache.size <= ProtobufMessageCache.bytesMax)
+    cache.removeExpired(Instant(nanoseconds: 0))
+    cache.removeExpired(Instant(nanoseconds: 0) + ProtobufMessageCache.lifetime)
+    #expect(cache.size == 0 && cache.expiry == nil)
+  }
+
   @Test func `protobuf is used if the client prefers it to JSON`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let response = harness.send(

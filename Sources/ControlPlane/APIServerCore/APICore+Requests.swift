@@ -127,7 +127,7 @@ extension APICore {
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
       removeRequest(id)
-      lists.open(id, stream, flows.chargeTarget(of: id))
+      lists.open(id, stream)
       sendSlice(of: id)
     case .forward(let request):
       handOverToShell(id)

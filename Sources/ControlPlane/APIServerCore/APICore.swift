@@ -296,6 +296,7 @@ public struct APICore: Core, Sendable {
     renewEventLease()
     emit(hub.tick(now, in: cache))
     while let id = hub.newlyListing.popFirst() { sharing.enqueue(id, flows.chargeTarget(of: id)) }
+    hub.messages.removeExpired(now.instant)
     if let due = nextDue { emit(.wake(at: due)) }
     let hasStopped = isStopping && requestCount == 0
     if hasStopped { audit?.endAllRecords(at: now.wall) }
@@ -314,6 +315,7 @@ public struct APICore: Core, Sendable {
     }
     updateEarliestDeadline(backfillDue)
     updateEarliestDeadline(hub.nextDue)
+    updateEarliestDeadline(hub.messages.expiry)
     updateEarliestDeadline(eventLease.nextDeadline)
     updateEarliestDeadline(deadlines.first?.at)
     updateEarliestDeadline(stalled.nextDue)

@@ -180,7 +180,7 @@ import Testing
     #expect(calls == 30)
   }
 
-  @Test func `few protobuf lists are buffered at a time and another flow's list goes next`() {
+  @Test func `protobuf lists are sent in slices, and a flow with many does not delay another`() {
     let data: JSONValue = ["k": .string(String(repeating: "v", count: 1000))]
     for number in 0..<600 {
       scenario.create(
@@ -194,19 +194,16 @@ import Testing
       list.certificate = number == 9 ? .bob : .alice
       return .request(RequestID(10_000 + UInt64(number)), list)
     }
-    var (started, ended, longest) = ([(number: UInt64, turn: Int)](), 0, 0)
-    for turn in 0..<200 {
-      for effect in step(&core, events) {
-        if case .head(let id, _, _) = effect { started.append((id.number - 10_000, turn)) }
-        guard case .body(_, let bytes, let isLast) = effect else { continue }
-        (ended, longest) = (ended + (isLast ? 1 : 0), max(longest, bytes.count))
+    var (ended, longest) = ([UInt64](), 0)
+    for _ in 0..<200 {
+      for case .body(let id, let bytes, let isLast) in step(&core, events) {
+        if isLast { ended.append(id.number - 10_000) }
+        longest = max(longest, bytes.count)
       }
       events = [.tick]
     }
-    #expect(ended == 10 && longest <= 2 * ListStream.sliceBytesMax)
-    // If all ran concurrently, ten lists of five slices would take 40 iterations before the first
-    // is sent.
-    #expect(started.first?.turn ?? .max < 25 && started.prefix(5).contains { $0.number == 9 })
+    #expect(ended.count == 10 && ended.first == 9)
+    #expect(longest <= ListStream.sliceBytesMax + 2000)
   }
 
   @Test(arguments: [maps + "?watch=1&resourceVersion=0", "/openapi/v3/api/v1"])

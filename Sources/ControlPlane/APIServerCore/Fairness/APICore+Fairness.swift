@@ -64,7 +64,7 @@ extension APICore {
       return emit(effects)
     }
     if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.directory) }
-    guard let slice = lists.encodeNextSlice(id) else { return }
+    guard let slice = lists.encodeNextSlice(id, &hub.messages) else { return }
     if slice.hasMore { sharing.enqueue(id, claim) }
     sharing.charge(slice.cost, to: claim)
     emit(slice.effects)
@@ -79,8 +79,6 @@ extension APICore {
         if isAwaitingResponse(id) { respond(id, FlowControl.tooManyRequests) }
       } else if let id = flows.seatNextRequest(now: now.instant) {
         advanceRequest(id)
-      } else if let id = lists.unblocked.popFirst() {
-        sharing.enqueue(id, flows.chargeTarget(of: id))
       } else if let id = sharing.nextRequest() {
         sliceHolder = id
         if isAwaitingResponse(id) { advanceRequest(id) } else { sendSlice(of: id) }

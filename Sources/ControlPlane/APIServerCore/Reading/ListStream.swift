@@ -49,8 +49,8 @@ public struct ListStream: Sendable {
   private var items: ListResponseItems
   private var rest: ListResponseItems
   private var writtenCount = 0
-  /// The protobuf message. It is sent only when complete, because its length comes first.
-  private var message = ByteBuffer()
+  /// The length of the protobuf items that were measured. The total precedes the first item.
+  private var protobufLength = 0
   private var hasStarted = false
   var isHeadSent = false
   var warnings: [String] = []
@@ -91,16 +91,20 @@ public struct ListStream: Sendable {
     return fields
   }
 
-  var remainingCount: Int { rest.count }
+  struct Chunk {
+    var bytes = Bytes()
+    var isLast = false
+    /// The work for this chunk, where encoding an ordinary item costs 1.
+    var cost = 0
+  }
 
-  /// Returns the next chunk, and whether it is the last. The first non-empty chunk fixes the
-  /// content type.
-  mutating func nextChunk() -> (bytes: Bytes, isLast: Bool) {
+  /// Returns the next chunk, which may be empty. The first non-empty chunk fixes the content type.
+  mutating func nextChunk(_ messages: inout ProtobufMessageCache) -> Chunk {
     if representation.encoding == .protobuf {
-      if let next = nextProtobufChunk() { return next }
+      if let chunk = nextProtobufChunk(&messages) { return chunk }
       // An object has no protobuf form, so fall back to JSON, which clients also accept.
       representation.encoding = .json
-      (rest, writtenCount, hasStarted) = (items, 0, false)
+      rest = items
     }
     var buffer = ByteBuffer()
     if !hasStarted {
@@ -116,47 +120,53 @@ public struct ListStream: Sendable {
     }
     let isLast = rest.count == 0
     if isLast { writeListEnd(&buffer) }
-    return (buffer.take(), isLast)
+    return Chunk(bytes: buffer.take(), isLast: isLast, cost: items)
   }
 
   // MARK: - Protobuf
 
-  /// Returns nil if an object cannot be encoded as protobuf.
-  private mutating func nextProtobufChunk() -> (bytes: Bytes, isLast: Bool)? {
-    let list = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
-    if !hasStarted {
-      hasStarted = true
-      guard let head = Self.protobufPayload(list.bytes) else { return nil }
-      message.write(head)
+  /// Passes over the items twice: first to measure them, and then to send them. The list is thus
+  /// never held in memory. Returns nil in the first pass if an object has no protobuf form.
+  private mutating func nextProtobufChunk(_ messages: inout ProtobufMessageCache) -> Chunk? {
+    var (chunk, buffer, cachedCount) = (Chunk(), ByteBuffer(), 0)
+    while buffer.count < Self.sliceBytesMax, chunk.cost < Self.sliceItemsMax {
+      guard let state = rest.popFirst() else {
+        chunk.isLast = hasStarted
+        if hasStarted { buffer.write(ProtobufObject.envelopeEnd); break }
+        guard writeProtobufStart(&buffer) else { return nil }
+        (rest, hasStarted) = (items, true)
+        continue
+      }
+      guard let (message, wasCached) = messages.message(of: state, as: kind, representation) else {
+        precondition(!hasStarted, "an object that was measured has a protobuf form")
+        return nil
+      }
+      if hasStarted {
+        buffer.write(bytes: message, field: 2)
+      } else {
+        protobufLength += 1 + prefixedLength(message.count)
+      }
+      // Finding a cached message costs a fraction of encoding it.
+      cachedCount += wasCached ? 1 : 0
+      chunk.cost += wasCached ? (cachedCount % 16 == 0 ? 1 : 0) : 1 + message.count >> 12
     }
-    var items = 0
-    while items < Self.sliceItemsMax, let state = rest.popFirst() {
-      var buffer = ByteBuffer()
-      representation.write(state, as: kind, .standalone, into: &buffer)
-      guard let item = Self.protobufPayload(buffer.take()) else { return nil }
-      message.write(bytes: item, field: 2)
-      items += 1
-    }
-    guard rest.count == 0 else { return (Bytes(), false) }
-    let bytes = ProtobufObject.wrapInEnvelope(
-      message.take(), apiVersion: list["apiVersion"]?.string ?? "",
-      kind: list["kind"]?.string ?? "")
-    return (bytes, true)
+    chunk.bytes = buffer.take()
+    return chunk
   }
 
-  /// An object's message without its envelope (runtime.Unknown, field 2).
-  private static func protobufPayload(_ json: Bytes) -> Bytes? {
-    guard let enveloped = ResponseFormat.encodeProtobuf(json) else { return nil }
-    do throws(ProtobufError) {
-      var reader = ProtobufReader(enveloped.dropFirst(ProtobufObject.magic.count))
-      while let field = try reader.nextField() {
-        if field.number == 2 { return try reader.readBytes(field) }
-        try reader.skip(field)
-      }
-    } catch {
-      preconditionFailure("what was written here is no protobuf: \(error)")
-    }
-    return Bytes()
+  /// Writes everything before the first item. Returns false if the list has no protobuf form.
+  private func writeProtobufStart(_ buffer: inout ByteBuffer) -> Bool {
+    let list = AnyKind.Object(JSONObject(envelope.map { .init(name: $0.name, value: $0.value) }))
+    guard
+      let head = ProtobufObject.message(
+        for: list.json.bytes, apiVersion: list.apiVersion, kind: list.kind)
+    else { return false }
+    buffer.reserve(min(protobufLength, Self.sliceBytesMax) + 256)
+    buffer.write(
+      ProtobufObject.envelopeStart(
+        length: head.count + protobufLength, apiVersion: list.apiVersion, kind: list.kind))
+    buffer.write(head)
+    return true
   }
 
   // MARK: - Layouts

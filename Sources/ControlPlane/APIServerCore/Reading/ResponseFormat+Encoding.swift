@@ -16,6 +16,9 @@ extension ResponseFormat {
   func response(
     _ status: StatusCode, _ state: ObjectState, as kind: Kind, now: WallTime
   ) -> APIResponse {
+    if encoding == .protobuf, let message = protobufMessage(of: state, as: kind) {
+      return APIResponse(status, encoding.fields, body: wrapInEnvelope(message, of: kind))
+    }
     var buffer = ByteBuffer()
     switch form {
     case .full, .partial:
@@ -73,6 +76,28 @@ extension ResponseFormat {
   static func encodeProtobuf(_ json: Bytes) -> Bytes? {
     guard let object = JSONValue(written: json).object else { return nil }
     return try? ProtobufObject.encode(object)
+  }
+
+  /// Returns the API version and kind that a response has for an object of `kind`.
+  func objectType(of kind: Kind) -> (apiVersion: String, kind: String) {
+    switch form {
+    case .full: (kind.apiVersion, kind.name)
+    case .partial(let version): ("meta.k8s.io/\(version)", "PartialObjectMetadata")
+    case .table(let version): ("meta.k8s.io/\(version)", "Table")
+    }
+  }
+
+  /// Returns a stored object's protobuf message without an envelope, or nil if it has none.
+  func protobufMessage(of state: ObjectState, as kind: Kind) -> Bytes? {
+    var buffer = ByteBuffer()
+    write(state, as: kind, .standalone, into: &buffer)
+    let type = objectType(of: kind)
+    return ProtobufObject.message(for: buffer.take(), apiVersion: type.apiVersion, kind: type.kind)
+  }
+
+  func wrapInEnvelope(_ message: Bytes, of kind: Kind) -> Bytes {
+    let type = objectType(of: kind)
+    return ProtobufObject.wrapInEnvelope(message, apiVersion: type.apiVersion, kind: type.kind)
   }
 
   /// Writes the compact JSON of a complete object or its metadata.

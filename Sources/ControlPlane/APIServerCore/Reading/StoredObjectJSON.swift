@@ -176,63 +176,12 @@ private struct StoredJSONScanner {
   }
 
   private mutating func skipString() -> Bool {
-    guard isAt(UInt8(ascii: "\"")) else { return false }
-    return skipRestOfString()
-  }
-
-  /// Skips a string, starting at its opening quotation mark.
-  private mutating func skipRestOfString() -> Bool {
-    var position = text.unescapedTextEnd(from: offset + 1)
-    while position < text.count {
-      if text[position] == UInt8(ascii: "\"") {
-        offset = position + 1
-        return true
-      }
-      position = text.unescapedTextEnd(
-        from: position + (text[position] == UInt8(ascii: "\\") ? 2 : 1))
-    }
-    return false
+    isAt(UInt8(ascii: "\"")) && skipValue()
   }
 
   mutating func skipValue() -> Bool {
-    guard offset < text.count else { return false }
-    switch text[offset] {
-    case UInt8(ascii: "\""): return skipString()
-    case UInt8(ascii: "{"), UInt8(ascii: "["): return skipNested()
-    default:
-      while offset < text.count {
-        switch text[offset] {
-        case UInt8(ascii: ","), UInt8(ascii: "}"), UInt8(ascii: "]"), 0...0x20: return true
-        default: offset += 1
-        }
-      }
-      return false
-    }
-  }
-
-  private mutating func skipNested() -> Bool {
-    // This is a hot path for all reads, so it uses local variables, which stay in registers.
-    let text = text
-    var position = offset
-    var depth = 0
-    while position < text.count {
-      switch text[position] {
-      case UInt8(ascii: "\""):
-        offset = position
-        guard skipRestOfString() else { return false }
-        position = offset
-        continue
-      case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
-      case UInt8(ascii: "}"), UInt8(ascii: "]"):
-        depth -= 1
-        if depth == 0 {
-          offset = position + 1
-          return true
-        }
-      default: break
-      }
-      position += 1
-    }
-    return false
+    guard let end = text.jsonValueEnd(from: offset) else { return false }
+    offset = end
+    return true
   }
 }

@@ -59,6 +59,7 @@ struct APIWatchHub: Sendable {
   private var slots: [RequestID: Int] = [:]
   private var index = WatcherIndex()
   private var frames = WatchFrameCache()
+  var messages = ProtobufMessageCache()
   private var timers = Heap<Timer>()
   /// The indexes of the watches that have not caught up and are not congested, oldest first.
   private var pending: [Int] = []
@@ -333,7 +334,7 @@ struct APIWatchHub: Sendable {
           state = conversions.convertedState(state)
           guard selector.fields.matchesCustomFields(state) else { continue }
         }
-        let frame = style.encodeEvent(.added, state, columns: needsColumns(slot), now: now.wall)
+        let frame = initialFrame(of: state, slot, style, now)
         effects.append(.body(watcher.id, frame, isLast: false))
         bytes += frame.count
       }
@@ -355,6 +356,16 @@ struct APIWatchHub: Sendable {
       let numbers = number..<number + min(count, Self.sliceChangesMax)
       if !catchUp(slot, numbers, cache, now, &effects) { pending.append(slot) }
     }
+  }
+
+  private mutating func initialFrame(
+    of state: ObjectState, _ slot: Int, _ style: WatchEncoding, _ now: ClockReading
+  ) -> Bytes {
+    guard style.representation.encoding == .protobuf else {
+      return style.encodeEvent(.added, state, columns: needsColumns(slot), now: now.wall)
+    }
+    let message = messages.message(of: state, as: style.kind, style.representation)
+    return style.encodeEvent(.added, state.key, message: message?.bytes)
   }
 
   /// Returns false while there is more to send.

@@ -49,6 +49,10 @@ struct WatchEncoding: Hashable, Sendable {
   func encodeEvent(
     _ type: WatchEventType, _ state: ObjectState, columns: Bool, now: WallTime
   ) -> Bytes {
+    if representation.encoding == .protobuf {
+      return encodeEvent(
+        type, state.key, message: representation.protobufMessage(of: state, as: kind))
+    }
     var buffer = ByteBuffer(capacity: state.value.count + 160)
     if representation.encoding == .json { writeEventStart(type.text, &buffer) }
     switch representation.form {
@@ -61,17 +65,16 @@ struct WatchEncoding: Hashable, Sendable {
       table.writeRow(state, now: now, into: &buffer)
       table.writeTail(into: &buffer)
     }
-    switch representation.encoding {
-    case .json, .yaml:
-      buffer.write("}\n")
-      return buffer.take()
-    case .protobuf:
-      if let object = ResponseFormat.encodeProtobuf(buffer.take()) {
-        return Self.encodeProtobufFrame(type.text, object)
-      }
-      return encodeError(
-        .internalError("\(state.key.kind.plural) \"\(state.key.name)\" is malformed"))
+    buffer.write("}\n")
+    return buffer.take()
+  }
+
+  /// Encodes the event for an object's protobuf message, or an error if the object has none.
+  func encodeEvent(_ type: WatchEventType, _ key: ObjectKey, message: Bytes?) -> Bytes {
+    guard let message else {
+      return encodeError(.internalError("\(key.kind.plural) \"\(key.name)\" is malformed"))
     }
+    return Self.encodeProtobufFrame(type.text, representation.wrapInEnvelope(message, of: kind))
   }
 
   /// Encodes a bookmark: all events up to `revision` have been sent. `marksInitialEnd` also marks

@@ -1,0 +1,55 @@
+import Base
+import Objects
+
+/// The protobuf messages of recently listed objects, shared by lists and by the initial events of
+/// watches.
+///
+/// A full cache accepts nothing more, because with eviction a list that is larger than the cache
+/// would never find its objects. The whole cache expires instead.
+struct ProtobufMessageCache: Sendable {
+  static let bytesMax = 64 << 20
+  static let lifetime = Duration.seconds(60)
+
+  private struct Key: Hashable {
+    let object: ObjectKey
+    /// The API version of the message, which differs for metadata-only responses.
+    let apiVersion: String
+  }
+
+  private struct Entry {
+    let revision: Int64
+    /// The stored JSON. A node's Lease changes without a new revision.
+    let value: Bytes
+    let message: Bytes
+
+    /// The message's buffer was allocated for the length of the JSON. After the object has changed,
+    /// only this entry retains the JSON.
+    var size: Int { value.count + max(value.count, message.count) + 200 }
+  }
+
+  private var entries: [Key: Entry] = [:]
+  private(set) var size = 0
+  private(set) var expiry: Instant?
+
+  /// Returns an object's message, or nil if it has no protobuf form.
+  mutating func message(of state: ObjectState, as kind: Kind, _ format: ResponseFormat) -> (
+    bytes: Bytes, wasCached: Bool
+  )? {
+    let key = Key(object: state.key, apiVersion: format.objectType(of: kind).apiVersion)
+    if let entry = entries[key] {
+      if entry.revision == state.revision, entry.value == state.value {
+        return (entry.message, true)
+      }
+      (entries[key], size) = (nil, size - entry.size)
+    }
+    guard let message = format.protobufMessage(of: state, as: kind) else { return nil }
+    let entry = Entry(revision: state.revision, value: state.value, message: message)
+    if size + entry.size <= Self.bytesMax { (entries[key], size) = (entry, size + entry.size) }
+    return (message, false)
+  }
+
+  mutating func removeExpired(_ now: Instant) {
+    if let expiry, expiry <= now { self = ProtobufMessageCache() }
+    if expiry == nil, size > 0 { expiry = now + Self.lifetime }
+  }
+}
