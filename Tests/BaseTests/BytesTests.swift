@@ -123,6 +123,17 @@ import Testing
     #expect(Base64.decode(text) == nil)
   }
 
+  @Test func `Base64 decodes what it encoded, and rejects a wrong character anywhere`() {
+    var random = PRNG(seed: 1)
+    for count in 1..<200 {
+      let plain = Bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
+      var coded = Array(Base64.encode(plain).utf8)
+      #expect(Base64.decode(String(decoding: coded, as: UTF8.self)) == plain)
+      coded[random.randomBelow(coded.count)] = Array("*,.:@[`{-_ \n".utf8)[count % 12]
+      #expect(Base64.decode(String(decoding: coded, as: UTF8.self)) == nil)
+    }
+  }
+
   // RFC 4648 §5; RFC 7515 appendix C has the second row.
   @Test(
     arguments: [

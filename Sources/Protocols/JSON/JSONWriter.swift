@@ -65,14 +65,9 @@ extension ByteBuffer {
   }
 
   private static func needsNoEscaping(_ text: String) -> Bool {
-    let bytes = text.utf8.span
-    // A loop without an early exit is compiled to vector instructions.
-    var escapes: UInt8 = 0
-    for position in bytes.indices {
-      let byte = bytes[position]
-      escapes |= byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") ? 1 : 0
+    !text.utf8.span.containsAny {
+      $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\")
     }
-    return escapes == 0
   }
 
   private mutating func write(escaping text: String) {

@@ -1,7 +1,12 @@
 /// Base64 with padding (RFC 4648 §4), as used for bytes in JSON and for DER in PEM.
 public enum Base64 {
+  private static let digits = Array(
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
+  /// The value of each byte as a digit, or 64 if it is not one.
+  private static let digitValues = (0...UInt8.max).map { UInt8(digits.firstIndex(of: $0) ?? 64) }
+
   public static func encode(_ bytes: Bytes) -> String {
-    let digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
+    let digits = digits
     var text: [UInt8] = []
     text.reserveCapacity((bytes.count + 2) / 3 * 4)
     for offset in stride(from: 0, to: bytes.count, by: 3) {
@@ -23,36 +28,23 @@ public enum Base64 {
     let characters = Array(text.utf8)
     guard characters.count % 4 == 0 else { return nil }
     let padding = characters.suffix(2).filter { $0 == UInt8(ascii: "=") }.count
-    var bytes: [UInt8] = []
-    var group: UInt32 = 0
-    for (position, character) in characters.dropLast(padding).enumerated() {
-      guard let value = digitValue(character) else { return nil }
-      group = group << 6 | UInt32(value)
-      if position % 4 == 3 {
-        bytes += [
-          UInt8(truncatingIfNeeded: group >> 16), UInt8(truncatingIfNeeded: group >> 8),
-          UInt8(truncatingIfNeeded: group),
-        ]
-        group = 0
+    let (values, digitCount) = (digitValues, characters.count - padding)
+    var bytes = [UInt8](repeating: 0, count: characters.count / 4 * 3)
+    var output = bytes.mutableSpan
+    var allValues: UInt8 = 0
+    for number in 0..<characters.count / 4 {
+      var group: UInt32 = 0
+      for position in number * 4..<number * 4 + 4 {
+        let value = position < digitCount ? values[Int(characters[position])] : 0
+        allValues |= value
+        group = group << 6 | UInt32(value)
       }
+      output[number * 3] = UInt8(truncatingIfNeeded: group >> 16)
+      output[number * 3 + 1] = UInt8(truncatingIfNeeded: group >> 8)
+      output[number * 3 + 2] = UInt8(truncatingIfNeeded: group)
     }
-    if padding == 1 {
-      bytes += [UInt8(truncatingIfNeeded: group >> 10), UInt8(truncatingIfNeeded: group >> 2)]
-    } else if padding == 2 {
-      bytes += [UInt8(truncatingIfNeeded: group >> 4)]
-    }
-    return Bytes(bytes)
-  }
-
-  private static func digitValue(_ character: UInt8) -> UInt8? {
-    switch character {
-    case UInt8(ascii: "A")...UInt8(ascii: "Z"): character - UInt8(ascii: "A")
-    case UInt8(ascii: "a")...UInt8(ascii: "z"): character - UInt8(ascii: "a") + 26
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): character - UInt8(ascii: "0") + 52
-    case UInt8(ascii: "+"): 62
-    case UInt8(ascii: "/"): 63
-    default: nil
-    }
+    bytes.removeLast(padding)
+    return allValues < 64 ? Bytes(bytes) : nil
   }
 }
 

@@ -3,7 +3,7 @@ extension String {
   /// whose generic type lookup on each call dominates for short strings.
   @inlinable
   public init?(utf8 bytes: ArraySlice<UInt8>) {
-    if bytes.allSatisfy({ $0 < 0x80 }) {
+    if !bytes.span.containsAny(where: { $0 >= 0x80 }) {
       self = String(decoding: bytes, as: UTF8.self)
     } else if let text = String(validating: bytes, as: UTF8.self) {
       self = text
@@ -48,5 +48,16 @@ extension String {
           ? unsafe Int(own[offset]) - Int(others[offset]) : own.count - others.count
       }
     }
+  }
+}
+
+extension Span<UInt8> {
+  /// Returns whether any byte matches. The loop has no early exit, so that it is compiled to vector
+  /// instructions. Use it for long texts in which a match is rare.
+  @inlinable @inline(__always)
+  public func containsAny(where matches: (UInt8) -> Bool) -> Bool {
+    var found: UInt8 = 0
+    for position in indices { found |= matches(self[position]) ? 1 : 0 }
+    return found != 0
   }
 }

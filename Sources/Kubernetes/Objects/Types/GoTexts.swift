@@ -123,9 +123,12 @@ enum GoBase64 {
   /// skipped.
   static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
-    var digits = 0
-    for (offset, byte) in bytes.enumerated() where byte != 0x0A && byte != 0x0D {
-      guard byte.isLetterOrDigit || byte == UInt8(ascii: "+") || byte == UInt8(ascii: "/") else {
+    // Usually only the last two bytes can be anything but digits.
+    let hasOnlyDigits = !bytes.span.extracting(droppingLast: 2).containsAny { !isBase64Digit($0) }
+    let start = hasOnlyDigits ? max(0, bytes.count - 2) : 0
+    var digits = start
+    for (offset, byte) in zip(start..., bytes[start...]) where byte != 0x0A && byte != 0x0D {
+      guard isBase64Digit(byte) else {
         return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
@@ -149,6 +152,13 @@ enum GoBase64 {
     return remaining == 0 ? nil : bytes.count
   }
 
+  /// Uses no branches, so that it can be compiled to vector instructions.
+  private static func isBase64Digit(_ byte: UInt8) -> Bool {
+    let isLetter: UInt8 = (byte | 0x20) &- UInt8(ascii: "a") < 26 ? 1 : 0
+    // The slash precedes the decimal digits.
+    let isSlashOrDecimal: UInt8 = byte &- UInt8(ascii: "/") < 11 ? 1 : 0
+    return isLetter | isSlashOrDecimal | (byte == UInt8(ascii: "+") ? 1 : 0) != 0
+  }
 }
 
 extension Quantity {

@@ -131,7 +131,7 @@ extension JSONValue {
       {
         return true
       }
-      return bytes.contains { $0 == 0x0A || $0 == 0x0D }
+      return bytes.span.containsAny { $0 == 0x0A || $0 == 0x0D }
     case .array(let elements):
       return elements.contains { $0.mayBeNonCanonical(named: "", under: "") }
     case .object(let object): return object.mayBeNonCanonical(under: name)

@@ -1,0 +1,26 @@
+import Base
+import Testing
+
+@testable import Objects
+
+@Suite struct `Validating Base64 as Go does` {
+  /// Go skips line breaks, and a text that contains one is checked byte by byte.
+  @Test func `a leading line break only moves the invalid offset`() {
+    var random = PRNG(seed: 1)
+    let (digits, others) = (Array("AZaz09+/".utf8), Array("====*,.:@[`{".utf8))
+    var validCount = 0
+    for _ in 0..<5_000 {
+      let count = 4 + random.randomBelow(40)
+      let bytes = (0..<count).map { index in
+        let choices = random.randomBelow(index < count - 3 ? 100 : 3) == 0 ? others : digits
+        return choices[random.randomBelow(choices.count)]
+      }
+      let text = String(decoding: bytes, as: UTF8.self)
+      let offset = GoBase64.invalidByteOffset(in: text)
+      #expect(offset.map { $0 + 1 } == GoBase64.invalidByteOffset(in: "\n" + text), "\(text)")
+      #expect((offset == nil) == (Base64.decode(text) != nil), "\(text)")
+      if offset == nil { validCount += 1 }
+    }
+    #expect(validCount > 100)
+  }
+}
